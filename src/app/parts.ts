@@ -1,6 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { Readable } from 'node:stream';
 import { systemById } from '../systems/registry';
 import { configErrors } from '../core/config/configErrors';
 import { coreErrors } from '../core/errors';
@@ -25,6 +26,8 @@ import { findCopy, isLost, openVault } from './anyVault';
 import { openScratch } from './state/scratch';
 import { vaultOptions } from './vaultOptions';
 import { formatByBytes } from '../systems/byBytes';
+import { atMinimumRate } from '../vault/reader';
+import { whileResponding } from '../vault/smallFile';
 
 /** Large reads: fewer turns of the event loop for the same bytes. */
 const READ_BYTES = 1 << 20;
@@ -142,16 +145,19 @@ export async function fileSource(path: string): Promise<StoredSource> {
   if (path === STDIN) return stdinSource();
   let size: number;
   try {
-    const info = await stat(path);
+    const info = await whileResponding(path, () => stat(path));
     if (!info.isFile()) throw new Error('Not a regular file.');
     size = info.size;
   } catch (cause) {
     throw configErrors.unreadable({ message: `The file ${path} can't be read.`, cause });
   }
+  async function* read() {
+    yield* atMinimumRate<Buffer>(path, createReadStream(path, { highWaterMark: READ_BYTES }));
+  }
   return {
     name: basename(path),
     size,
-    open: () => Promise.resolve(createReadStream(path, { highWaterMark: READ_BYTES })),
+    open: () => Promise.resolve(Readable.from(read(), { highWaterMark: 1 })),
   };
 }
 

@@ -4,6 +4,7 @@ import type { StoredSource } from '../core/operations/source';
 import type { Scratch } from '../core/ports';
 import { openScratch } from './state/scratch';
 import { userFolders } from './userFolders';
+import { atMinimumRate } from '../vault/reader';
 
 /** Means standard input where a file is named, on the command line and in a `SourceRef`. */
 export const STDIN = '-';
@@ -27,7 +28,7 @@ export function stdinSource(): StoredSource {
     scratch: openScratch(join(userFolders(process.env).state, 'scratch')),
     size: 0,
     ended: false,
-    rest: (process.stdin as AsyncIterable<Uint8Array>)[Symbol.asyncIterator](),
+    rest: atMinimumRate('standard input', process.stdin as AsyncIterable<Uint8Array>),
   });
   return {
     name: 'standard input',

@@ -9,6 +9,7 @@ import { pairs } from './choiceOptions';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
 import { fromVariable } from './secrets';
+import { atMinimumRate } from '../vault/reader';
 
 /** Bytes; more than any system takes for one secret. */
 const LIMIT = 1 << 20;
@@ -132,7 +133,7 @@ async function fromInput(cli: Cli): Promise<Buffer> {
 async function upToLimit(cli: Cli, stream: Readable): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const chunk of stream as AsyncIterable<Buffer>) {
+  for await (const chunk of atMinimumRate<Buffer>('the secret', stream)) {
     throwIfCancelled(cli.context.signal);
     chunks.push(Buffer.from(chunk));
     bytes += chunk.length;

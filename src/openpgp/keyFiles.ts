@@ -8,8 +8,7 @@ export interface NamedKey {
   name: string;
 }
 
-const BLOCK =
-  /-----BEGIN PGP (PUBLIC|PRIVATE) KEY BLOCK-----([\s\S]*?)-----END PGP \1 KEY BLOCK-----/g;
+const BLOCK = /^(PUBLIC|PRIVATE) KEY BLOCK-----([\s\S]*?)-----END PGP \1 KEY BLOCK-----/;
 
 /**
  * All keys of a text or a file. Armour may stand in a mail or be indented, in any encoding that keeps ASCII readable;
@@ -24,8 +23,11 @@ export async function readKeys(
   const isText = typeof source === 'string';
   const bytes = isText ? Buffer.from(source) : source.bytes;
   const what = isText ? 'The text' : `The file ${source.path}`;
-  const blocks = beginsKey(bytes) ? [bytes] : unarmored(bytes);
+  const found = beginsKey(bytes) ? [bytes] : unarmored(bytes);
+  const blocks = found.filter((block) => block !== undefined);
   if (blocks.length === 0) throw bad({ message: `${what} does not contain an OpenPGP key.` });
+  if (blocks.length < found.length)
+    throw bad({ message: `${what} contains an OpenPGP key that is cut off.` });
   const openpgp = await import('openpgp');
   let keys: Key[];
   try {
@@ -44,13 +46,17 @@ function beginsKey([first = 0]: Uint8Array): boolean {
   return (first & 0x80) !== 0 && (tag === 5 || tag === 6);
 }
 
-function unarmored(bytes: Uint8Array): Buffer[] {
+/** Undefined for a key that has no end. */
+function unarmored(bytes: Uint8Array): (Buffer | undefined)[] {
   // In UTF-16 each letter of armour has a zero beside it.
   const text = Buffer.from(bytes).toString('latin1').replaceAll('\0', '');
-  return Array.from(text.matchAll(BLOCK), ([, , inner = '']) => {
+  // Split first, so that a block without an end is not searched to the end of the file.
+  return text.split('-----BEGIN PGP ').flatMap((part) => {
+    const inner = BLOCK.exec(part)?.[2];
+    if (inner === undefined) return /^(PUBLIC|PRIVATE) KEY/.test(part) ? [undefined] : [];
     // Mail programs indent, and quote with ">". Headers hold a colon; the checksum begins with "=".
     const lines = inner.split(/\r\n|\r|\n/).map((line) => line.replace(/^[>\s]+/, ''));
-    return Buffer.from(lines.filter((line) => !/^=|:/.test(line)).join(''), 'base64');
+    return [Buffer.from(lines.filter((line) => !/^=|:/.test(line)).join(''), 'base64')];
   });
 }
 

@@ -1,4 +1,5 @@
 import { errorTable, isClusterBackupError, type ClusterBackupError } from '../core/errors';
+import { FileLimitError } from './smallFile';
 
 /** The folder where backups are kept: docs/vault.md. */
 export const vaultErrors = errorTable('vault', {
@@ -169,6 +170,11 @@ export function vaultError(
   access: FsReason,
 ): ClusterBackupError {
   if (isClusterBackupError(error)) return error;
+  if (error instanceof FileLimitError) {
+    const make = error.limit === 'time' ? vaultErrors.ioFailed : vaultErrors.notReadable;
+    const next = error.limit === 'size' && { next: 'Move what is not a backup out of the vault.' };
+    return make({ message: `${what} failed: ${path} ${error.message}.`, cause: error, ...next });
+  }
   const code = errnoOf(error);
   const reason = code === undefined ? undefined : reasons[code];
   const why = reason?.why ?? (error instanceof Error ? error.message : String(error));

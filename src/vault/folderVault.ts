@@ -26,12 +26,16 @@ import { clusterFolders, findAgain, scan, type FoundBackup } from './scan';
 import { adoptStray, findStrays } from './strays';
 import { FolderWatch } from './watch';
 import { FolderWriter } from './writer';
+import { whileResponding } from './smallFile';
 
 export type { VaultProblem } from './manifestFile';
 
 /** Vaults are opened often and for a moment; what was read of them, and told, is kept. */
 const reader = new ManifestReader();
 const told = new Set<string>();
+
+/** Enough for 100,000 backups on a network share. */
+const LISTING_MS = 600_000;
 
 export interface FolderVaultOptions {
   /** The vault's folder; made with the first backup. */
@@ -81,8 +85,12 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
   async function listFound(cluster?: string, isWhole = true): Promise<FoundBackup[]> {
     if (cluster !== undefined) checkClusterName(cluster);
     await mark.mustBeThere();
-    const clusters = cluster ? [cluster] : await clusterFolders(root);
-    const scanned = await scan(root, clusters, reader, isWhole);
+    const folder = join(root, cluster ?? '');
+    const scanAll = async () =>
+      scan(root, cluster ? [cluster] : await clusterFolders(root), reader, isWhole);
+    const scanned = await whileResponding(folder, scanAll, LISTING_MS).catch((error: unknown) => {
+      throw vaultError(error, 'Listing the vault', folder, 'read');
+    });
     const others = problems.filter(
       ({ path }) => cluster !== undefined && dirname(path) !== join(root, cluster),
     );

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ulid } from 'ulid';
 import * as z from 'zod';
-import { readText } from './patient';
+import { FileLimitError, readText, whileResponding } from './smallFile';
 import { errnoOf, vaultError, vaultErrors } from './errors';
 import { FOLDER_MODE, renameSynced, writeNewFile } from './files';
 import { MARK, TEMP } from './names';
@@ -22,6 +22,8 @@ const markSchema = z.object({ version: z.literal(1), vault: z.string().min(1) })
 const MAX_BYTES = 4096;
 /** Another process may have made the mark and not yet written it. */
 const TRIES = 10;
+/** The mark is the first file that is read: the disks of a share may have to spin up. */
+const WAKE_UP_MS = 90_000;
 
 /**
  * Tells a vault from the empty folder that is left where its disk or share is not mounted: by a mark in its root, which
@@ -76,12 +78,13 @@ export class VaultMark {
   async read(): Promise<string | undefined> {
     const path = join(this.root, MARK);
     try {
-      const stat = await lstat(path);
+      const stat = await whileResponding(path, () => lstat(path), WAKE_UP_MS);
       if (!stat.isFile() || stat.size > MAX_BYTES) return undefined;
       return markSchema.parse(JSON.parse(await readText(path))).vault;
     } catch (error) {
       const code = errnoOf(error);
-      if (code === undefined || code === 'ENOENT' || code === 'ENOTDIR') return undefined;
+      const isDamaged = code === undefined && !(error instanceof FileLimitError);
+      if (isDamaged || code === 'ENOENT' || code === 'ENOTDIR') return undefined;
       throw vaultError(error, 'Looking for the vault', path, 'read');
     }
   }

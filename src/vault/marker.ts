@@ -1,6 +1,7 @@
 import { lstat } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { readText, rename, rm, unlink } from './patient';
+import { rename, rm, unlink } from './patient';
+import { readText } from './smallFile';
 import { errnoOf, vaultErrors } from './errors';
 import { DEAD, UPDATING } from './names';
 import { openNew } from './files';

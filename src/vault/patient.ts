@@ -34,7 +34,6 @@ export const rm = (path: string, options?: { force: boolean; recursive?: boolean
 export const unlink = (path: string) => patiently(() => fs.unlink(path));
 export const open = (path: string, flags: string | number = 'r', mode?: number) =>
   patiently(() => fs.open(path, flags, mode), TO_READ);
-export const readText = (path: string) => patiently(() => fs.readFile(path, 'utf8'), TO_READ);
 
 /** A crash leaves the old content or the new one. */
 export const writeFileAtomic = (

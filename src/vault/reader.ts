@@ -5,6 +5,7 @@ import { takeBlock } from '../core/lentBlocks';
 import { errnoOf, vaultError, vaultErrors } from './errors';
 import { openNoFollow } from './files';
 import { atOnce, isOnOwnDisk } from './ownDisk';
+import { FileLimitError, whileResponding } from './smallFile';
 
 /**
  * Opens a backup's file to read it from its start.
@@ -23,11 +24,48 @@ export async function readBackupFile(path: string): Promise<Readable> {
     await handle.close().catch(() => undefined);
     throw vaultError(error, 'Reading the backup', path, 'read');
   }
-  return Readable.from(blocks(handle, path, isOwn)).once(
+  return Readable.from(atMinimumRate(path, blocks(handle, path, isOwn))).once(
     'close',
     // A stream that is dropped before its first read has not started the generator that closes.
     () => void handle.close().catch(() => undefined),
   );
+}
+
+/** A source has to deliver 1 KiB per second, on average of ten minutes. */
+const MINIMUM = { bytes: 600 * 1024, ms: 600_000 };
+
+/**
+ * Passes on the contents of a backup, and gives up on a source that stalls. Only the time spent waiting for it counts.
+ *
+ * @throws `vault.ioFailed`
+ */
+export async function* atMinimumRate<T extends Uint8Array>(
+  name: string,
+  source: AsyncIterable<T>,
+): AsyncGenerator<T> {
+  const pieces = source[Symbol.asyncIterator]();
+  let left = { ...MINIMUM };
+  try {
+    for (;;) {
+      const started = performance.now();
+      const next = await whileResponding(name, () => pieces.next(), Math.max(1, left.ms));
+      if (next.done === true) return;
+      left.ms -= performance.now() - started;
+      left.bytes -= next.value.length;
+      if (left.bytes <= 0) left = { ...MINIMUM };
+      yield next.value;
+    }
+  } catch (cause) {
+    if (!(cause instanceof FileLimitError)) throw cause;
+    throw vaultErrors.ioFailed({
+      message: `Reading ${name} was stopped: less than 1 KiB per second arrived for 10 minutes.`,
+      next: 'Check the disk, network share or program that the backup comes from, then try again.',
+      cause,
+    });
+  } finally {
+    // Not awaited: a source that has stalled does not close either.
+    pieces.return?.().catch(() => undefined);
+  }
 }
 
 async function open(path: string): Promise<FileHandle> {

@@ -1,6 +1,7 @@
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readText, rm } from './patient';
+import { rm } from './patient';
+import { readText } from './smallFile';
 import { heldSince } from './lock';
 import { finishManifest, parseManifest } from './manifestFile';
 import { clearDeadMarker, markerState } from './marker';

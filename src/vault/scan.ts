@@ -11,11 +11,14 @@ import { problem, type VaultProblem } from './manifestFile';
 import type { FileFacts } from './folderThread';
 import { fileOf, type KnownManifest, type ManifestReader } from './manifestReader';
 import { DELETING, isOwnName, MANIFEST } from './names';
+import { FileLimitError } from './smallFile';
 
 /** Files opened at once while listing. */
 const READS = 32;
 /** So many backups are looked at by a thread of their own: fewer are done before one has begun. */
 const MANY = 2_000;
+/** Files in the folder of one cluster. */
+const MOST_FILES = 2_000_000;
 
 export interface FoundBackup {
   backup: Backup;
@@ -48,6 +51,8 @@ async function readCluster(folder: string): Promise<Map<string, boolean>> {
   try {
     for await (const entry of await opendir(folder, { bufferSize: 512 })) {
       entries.set(entry.name, entry.isFile());
+      if (entries.size > MOST_FILES)
+        throw new FileLimitError('size', 'has more than 2,000,000 files');
     }
     return entries;
   } catch (error) {

@@ -20,7 +20,7 @@ export class FileLimitError extends Error {
 const hanging = new Map<string, Promise<unknown>>();
 
 /**
- * Reads a file that fits into memory. No more than `most` bytes are read, also of a device that has no end.
+ * Reads a file that fits into memory. Reading stops at the limit, also for a device that has no end.
  *
  * @param most bytes
  * @param longest milliseconds
@@ -32,6 +32,11 @@ export function readSmallFile(
   longest = LONGEST,
 ): Promise<Buffer> {
   return whileResponding(path, () => read(path, most), longest);
+}
+
+/** A small file in UTF-8. @throws as `readSmallFile` */
+export async function readText(path: string): Promise<string> {
+  return (await readSmallFile(path)).toString('utf8');
 }
 
 /**
@@ -82,11 +87,12 @@ async function read(path: string, most: number): Promise<Buffer> {
     if (info.isFile() && info.size > most) throw tooLarge(most);
     const pieces: Uint8Array[] = [];
     let bytes = 0;
+    const piece = Buffer.allocUnsafe(64 * 1024);
     for (;;) {
-      const piece = Buffer.allocUnsafe(Math.min(64 * 1024, most + 1 - bytes));
       const { bytesRead } = await file.read(piece, 0, piece.length, null);
       if (bytesRead === 0) return Buffer.concat(pieces);
-      pieces.push(piece.subarray(0, bytesRead));
+      // A copy: a pipe that delivers single bytes would otherwise keep a whole buffer for each.
+      pieces.push(Buffer.from(piece.subarray(0, bytesRead)));
       bytes += bytesRead;
       if (bytes > most) throw tooLarge(most);
     }

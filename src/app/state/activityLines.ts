@@ -62,7 +62,7 @@ export type ActivityLine = z.infer<typeof anyLine>;
 export function parseLines(text: string): ActivityLine[] {
   const lines: ActivityLine[] = [];
   for (const raw of text.split('\n')) {
-    if (raw === '') continue;
+    if (!raw.startsWith('{')) continue;
     try {
       const parsed = anyLine.safeParse(JSON.parse(raw));
       if (parsed.success) lines.push(parsed.data);

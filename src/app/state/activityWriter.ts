@@ -6,6 +6,11 @@ import { open, patiently } from '../../vault/patient';
 import type { ActivityWriter, NewActivity } from '../../core/operations/activity';
 import type { Clock } from '../../core/ports';
 import type { ActivityLine } from './activityLines';
+import { messageText } from '../../text/escape';
+import { FileLimitError, whileResponding } from '../../vault/smallFile';
+
+/** Of one activity: a little less than is shown of a log, so that its result fits, too. */
+const MOST_BYTES = 15 * 1024 ** 2;
 
 /**
  * Starts the file of an activity, and touches it until the activity has ended.
@@ -22,10 +27,16 @@ export async function startActivityWriter(
   // Lines are written in order, one after the other.
   let queue: Promise<unknown> = Promise.resolve();
   let ended = false;
+  let bytes = 0;
+  let isResponding = true;
+  const append = (text: string) =>
+    whileResponding(path, () => patiently(() => appendFile(path, text, { mode: 0o600 })));
   const write = (line: ActivityLine) => {
+    const text = `${JSON.stringify(line)}\n`;
+    bytes += Buffer.byteLength(text);
     queue = queue
-      .then(() => patiently(() => appendFile(path, `${JSON.stringify(line)}\n`, { mode: 0o600 })))
-      .catch(() => undefined);
+      .then(() => (isResponding ? append(text) : undefined))
+      .catch((error: unknown) => (isResponding = !(error instanceof FileLimitError)));
     return queue;
   };
   const now = () => clock.now().toISOString();
@@ -41,15 +52,21 @@ export async function startActivityWriter(
   });
   const heartbeat = startHeartbeat(path);
   let lastProgress = 0;
+  const writeUpToLimit = (line: ActivityLine): void => {
+    if (ended || bytes > MOST_BYTES) return;
+    void write(line);
+    if (bytes <= MOST_BYTES) return;
+    const message = 'This log has reached 15 MiB. From here on, only the result is recorded.';
+    void write({ event: 'log', at: now(), level: 'warn', message });
+  };
   return {
     id,
-    log: (level, message) => {
-      if (!ended) void write({ event: 'log', at: now(), level, message });
-    },
+    log: (level, message) =>
+      writeUpToLimit({ event: 'log', at: now(), level, message: messageText(message) }),
     progress: (update) => {
-      if (ended || Date.now() - lastProgress < 1000) return;
+      if (Date.now() - lastProgress < 1000) return;
       lastProgress = Date.now();
-      void write({ event: 'progress', ...update });
+      writeUpToLimit({ event: 'progress', ...update });
     },
     async finish(end) {
       ended = true;
@@ -59,8 +76,11 @@ export async function startActivityWriter(
         at: now(),
         state: end.state === 'running' ? 'done' : end.state,
         ...(end.backupId === undefined ? {} : { backupId: end.backupId }),
-        ...(end.error === undefined ? {} : { error: end.error }),
+        ...(end.error === undefined
+          ? {}
+          : { error: { ...end.error, message: messageText(end.error.message) } }),
       });
+      if (!isResponding) return;
       const file = await open(path, 'r').catch(() => undefined);
       await file?.sync().catch(() => undefined);
       await file?.close();

@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { readText, writeFileAtomic } from '../../vault/patient';
+import { writeFileAtomic } from '../../vault/patient';
+import { readText } from '../../vault/smallFile';
 import type { KnownVaults } from '../../vault/mark';
 
 const schema = z.object({ version: z.literal(1), folder: z.string(), vaults: z.array(z.string()) });

@@ -3,7 +3,8 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { sheetEssence, type SheetCluster } from '../../core/recoverySheet';
-import { readText, writeFileAtomic } from '../../vault/patient';
+import { writeFileAtomic } from '../../vault/patient';
+import { readText } from '../../vault/smallFile';
 
 const schema = z.object({
   version: z.literal(1),

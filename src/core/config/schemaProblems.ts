@@ -160,7 +160,7 @@ export function nearest(written: string, known: readonly string[]): string | und
 
 /** How many letters have to be put in, taken out or changed (Levenshtein). */
 function distance(a: string, b: string): number {
-  if (Math.abs(a.length - b.length) > a.length) return Infinity;
+  if (Math.abs(a.length - b.length) > Math.min(a.length, b.length)) return Infinity;
   let row = Array.from({ length: b.length + 1 }, (_, index) => index);
   for (const [i, letter] of Array.from(a).entries()) {
     const next = [i + 1];

@@ -145,15 +145,30 @@ function tooDeep(text: string): number | undefined {
 /** `SyntaxKind` of jsonc-parser, a const enum that single files can't import. */
 const Kind = { openBrace: 1, closeBrace: 2, openBracket: 3, closeBracket: 4, end: 17 };
 
+const membersByNode = new WeakMap<Node, Map<string, Node[]>>();
+
+/** The values of an object by name. Cached, because each problem of a file looks up its line. */
+function membersOf(node: Node): Map<string, Node[]> {
+  const cached = membersByNode.get(node);
+  if (cached !== undefined) return cached;
+  const members = new Map<string, Node[]>();
+  for (const { children: [name, value] = [] } of node.children ?? []) {
+    if (name === undefined || value === undefined) continue;
+    const values = members.get(String(name.value)) ?? [];
+    values.push(value);
+    members.set(String(name.value), values);
+  }
+  membersByNode.set(node, members);
+  return members;
+}
+
 /** The node at a path; where a member is doubled, the one that counts. */
 export function nodeAt(tree: Node, path: JSONPath): Node | undefined {
   let node: Node | undefined = tree;
   for (const part of path) {
     if (node === undefined) return undefined;
     if (node.type === 'array') node = typeof part === 'number' ? node.children?.[part] : undefined;
-    else
-      node = node.children?.findLast(({ children }) => children?.[0]?.value === part)
-        ?.children?.[1];
+    else node = typeof part === 'string' ? membersOf(node).get(part)?.at(-1) : undefined;
   }
   return node;
 }
@@ -165,13 +180,7 @@ export function doubledMembers(tree: Node): Doubled[] {
     if (node.type === 'array')
       node.children?.forEach((child, index) => look(child, [...path, index]));
     if (node.type !== 'object') return;
-    const members = new Map<string, Node[]>();
-    for (const { children: [name, value] = [] } of node.children ?? []) {
-      if (name === undefined || value === undefined) continue;
-      const key = String(name.value);
-      members.set(key, [...(members.get(key) ?? []), value]);
-    }
-    for (const [name, values] of members) {
+    for (const [name, values] of membersOf(node)) {
       if (values.length > 1) found.push({ path: [...path, name], values });
       for (const value of values) look(value, [...path, name]);
     }

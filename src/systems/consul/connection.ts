@@ -180,7 +180,7 @@ async function readTls(target: ConsulTarget): Promise<TlsSettings> {
   if (target.caFile !== undefined) {
     const ca = await readText(target, target.caFile, 'The CA file');
     // OpenSSL takes what is none in silence, and trusts nobody.
-    if (!ca.includes('-----BEGIN CERTIFICATE-----')) {
+    if (!ca.includes('-----END CERTIFICATE-----')) {
       throw consulErrors.badConnection({
         message: `The CA file ${target.caFile}, needed for ${target.where}, contains no PEM certificate.`,
       });
@@ -219,7 +219,7 @@ async function readFolder(target: ConsulTarget, folder: string): Promise<string[
     if (total > SMALL_FILE_BYTES) {
       throw unreadable(target, 'The CA folder', folder, tooMuch(`${SMALL_FILE_BYTES} bytes`));
     }
-    if (text.includes('-----BEGIN CERTIFICATE-----')) certificates.push(text);
+    if (text.includes('-----END CERTIFICATE-----')) certificates.push(text);
   }
   if (certificates.length === 0) {
     throw consulErrors.badConnection({

@@ -14,6 +14,7 @@ import { swarmErrors } from '../shared/docker/cluster/errors';
 import { streamArchive } from './archive/archiveWriter';
 import { RAFT_FOLDER, type SwarmManifest } from './archive/layout';
 import type { SwarmConnections } from './connections';
+import { readText } from '../../vault/smallFile';
 
 /** Said of a copy that can't be read without it. */
 export const AUTOLOCK =
@@ -51,7 +52,7 @@ const stateSchema = z.looseObject({ AdvertiseAddr: z.string().optional() });
  * @throws `swarm.noRaftState` when it is not a manager's
  */
 async function readRaftFacts(folder: string): Promise<RaftFacts> {
-  const read = (name: string) => readFile(join(folder, name), 'utf8');
+  const read = (name: string) => readText(join(folder, name));
   try {
     await readdir(join(folder, 'raft'));
     const [key, certificate, state] = await Promise.all([

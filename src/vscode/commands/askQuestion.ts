@@ -1,7 +1,5 @@
-import { toErrorInfo } from '../../core/errors';
 import type { PlanQuestion } from '../../core/plan';
-import { bytesText } from '../../text/figures';
-import { open } from '../../vault/patient';
+import { readSmallFile, whyUnreadable } from '../../vault/smallFile';
 import type { Services } from '../services';
 import type { Ui } from '../ui';
 
@@ -67,29 +65,11 @@ export async function askPayload(
   const uri = await ui.openFile({ title, openLabel: 'Choose' });
   if (uri === undefined) return undefined;
   try {
-    const bytes = await readUpTo(uri.fsPath, LIMIT + 1);
-    if (bytes.length > 0 && bytes.length <= LIMIT) return bytes.toString('base64');
-    void ui.warn(
-      bytes.length === 0
-        ? `${uri.fsPath} is empty.`
-        : `${uri.fsPath} is larger than ${bytesText(LIMIT)}. Is it the right file?`,
-    );
+    const bytes = await readSmallFile(uri.fsPath, LIMIT);
+    if (bytes.length > 0) return bytes.toString('base64');
+    void ui.warn(`${uri.fsPath} is empty.`);
   } catch (error) {
-    void ui.warn(`${uri.fsPath} can't be read: ${toErrorInfo(error).message}`);
+    void ui.warn(`${uri.fsPath} ${whyUnreadable(error)}.`);
   }
   return undefined;
-}
-
-/** The first bytes of a file. */
-async function readUpTo(path: string, limit: number): Promise<Buffer> {
-  const file = await open(path, 'r');
-  try {
-    const chunks: Buffer[] = [];
-    for await (const chunk of file.createReadStream({ autoClose: false, end: limit - 1 })) {
-      chunks.push(chunk as Buffer);
-    }
-    return Buffer.concat(chunks);
-  } finally {
-    await file.close();
-  }
 }

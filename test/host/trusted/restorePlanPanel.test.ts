@@ -153,7 +153,7 @@ describe('Asking for what a backup can not hold', () => {
   it('says why a file can not be taken', async () => {
     for (const [bytes, why] of [
       [Buffer.alloc(0), /is empty/],
-      [Buffer.alloc((1 << 20) + 1), /is larger than 1\.05 MB/],
+      [Buffer.alloc((1 << 20) + 1), /has more than 1 MiB/],
       [undefined, /can't be read/],
     ] as const) {
       const { payload, told } = await fromFile(bytes);

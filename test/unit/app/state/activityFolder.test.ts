@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { appendFile, mkdtemp, rm } from 'node:fs/promises';
+import { appendFile, mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openActivityFolder } from '../../../../src/app/state/activityFolder';
@@ -10,6 +10,15 @@ describe('the activity log', () => {
     folder = await mkdtemp(join(tmpdir(), 'activities-'));
   });
   afterEach(() => rm(folder, { recursive: true }));
+
+  it('stops growing at its limit, says so, and still records the result', async () => {
+    const activities = openActivityFolder({ folder, clock: { now: () => new Date() } });
+    const activity = await activities.start({ kind: 'backup', cluster: 'prod', by: 'me' });
+    for (let i = 0; i < 1000; i++) activity.log('info', 'x'.repeat(25_000));
+    await activity.finish({ state: 'done' });
+    assert.ok((await stat(join(folder, `${activity.id}.jsonl`))).size < 16 * 1024 ** 2);
+    assert.match((await activities.log(activity.id)).slice(-200), /15 MiB.*\n.*ended: done$/);
+  });
 
   it('lists and shows an activity whose log has become very long', async () => {
     const activities = openActivityFolder({ folder, clock: { now: () => new Date() } });

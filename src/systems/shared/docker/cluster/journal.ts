@@ -5,7 +5,9 @@ import { ulid } from 'ulid';
 import * as z from 'zod';
 import type { Log } from '../../../../core/ports';
 import { STALE_MS, startHeartbeat } from '../../../../vault/heartbeat';
-import { open, readText, rm, writeFileAtomic } from '../../../../vault/patient';
+import { open, rm, writeFileAtomic } from '../../../../vault/patient';
+import { FileLimitError, readText, whyUnreadable } from '../../../../vault/smallFile';
+import { configErrors } from '../../../../core/config/configErrors';
 
 /** What every journal says of its run. */
 export const journalFields = {
@@ -116,9 +118,16 @@ export async function readRuns<C extends { pid: number }>(
       const content = schema.parse(JSON.parse(text));
       const fresh = Math.abs(Date.now() - mtimeMs) < STALE_MS;
       found.push({ ...content, path, alive: fresh && isRunning(content.pid) });
-    } catch (error) {
+    } catch (cause) {
+      const { code } = cause as NodeJS.ErrnoException;
       // Its run has just ended.
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+      if (code === 'ENOENT') continue;
+      const isDamaged = code === undefined && !(cause instanceof FileLimitError);
+      throw configErrors.unreadable({
+        message: `${path}, the record of an interrupted operation, ${isDamaged ? 'is damaged' : whyUnreadable(cause)}.`,
+        next: 'Check that your services are running, then move the file away.',
+        cause,
+      });
     }
   }
   return found;

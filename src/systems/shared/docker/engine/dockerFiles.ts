@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import * as z from 'zod';
 import { decodeText } from '../../../../core/config/textFile';
-import { readSmallFile, whyUnreadable } from '../../../../vault/smallFile';
+import { readSmallFile, readText, whyUnreadable } from '../../../../vault/smallFile';
 import type { TlsSettings } from '../../http';
 import { dockerErrors } from './errors';
 
@@ -202,7 +202,7 @@ export async function readTls(
   if (files.ca !== undefined) {
     const ca = await read(files.ca);
     // OpenSSL takes it in silence, and trusts nobody.
-    if (!ca.includes('-----BEGIN CERTIFICATE-----')) {
+    if (!ca.includes('-----END CERTIFICATE-----')) {
       throw dockerErrors.badConnection({
         message: `${files.ca}, needed for ${whom}, contains no certificate.`,
       });
@@ -227,10 +227,6 @@ export async function readTls(
 
 /** What the system says of a file that does not exist. */
 const MISSING = ['ENOENT', 'ENOTDIR'];
-
-async function readText(file: string): Promise<string> {
-  return (await readSmallFile(file)).toString('utf8');
-}
 
 function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? 'unknown';
