@@ -3,6 +3,8 @@ import { endsEarly } from './byteSource';
 
 const BEGIN = '-----BEGIN PGP MESSAGE-----';
 const LONGEST_LINE = 1 << 16;
+/** Bytes in a row without encrypted data: headers, empty lines and text after the end. */
+const MOST_OTHER_BYTES = 4 << 20;
 
 /** In UTF-16, as PowerShell writes what a program prints, each letter has a zero beside it. */
 function textOf(bytes: Uint8Array): string {
@@ -29,7 +31,8 @@ export async function* dearmor(
 ): AsyncGenerator<Buffer, void, undefined> {
   let state: 'before' | 'headers' | 'body' | 'after' = 'before';
   let digits = '';
-  for await (const lines of linesOf(armored)) {
+  let other = 0;
+  for await (const { lines, bytes } of linesOf(armored)) {
     for (const line of lines) {
       if (line.includes(BEGIN)) {
         if (state === 'after') throw secondMessage();
@@ -42,6 +45,8 @@ export async function* dearmor(
       }
     }
     const whole = digits.length - (digits.length % 4);
+    other = whole > 0 ? 0 : other + bytes;
+    if (other > MOST_OTHER_BYTES) throw tooMuchText();
     if (whole > 0) yield decode(digits.slice(0, whole));
     digits = digits.slice(whole);
   }
@@ -51,17 +56,18 @@ export async function* dearmor(
 
 async function* linesOf(
   chunks: AsyncIterable<Uint8Array>,
-): AsyncGenerator<string[], void, undefined> {
+): AsyncGenerator<{ lines: string[]; bytes: number }, void, undefined> {
   let rest = '';
   for await (const chunk of chunks) {
-    const lines = (rest + textOf(chunk)).split('\n');
+    const lines = textOf(chunk).split('\n');
+    lines[0] = rest + (lines[0] ?? '');
     rest = lines.pop() ?? '';
     // Armour has short lines: this is something else.
     if (rest.length > LONGEST_LINE) lines.push(rest.slice(0, -BEGIN.length));
     if (rest.length > LONGEST_LINE) rest = rest.slice(-BEGIN.length);
-    yield lines.map((line) => line.trimEnd());
+    yield { lines: lines.map((line) => line.trimEnd()), bytes: chunk.length };
   }
-  yield [rest.trimEnd()];
+  yield { lines: [rest.trimEnd()], bytes: 0 };
 }
 
 function decode(digits: string): Buffer {
@@ -69,6 +75,12 @@ function decode(digits: string): Buffer {
   throw openpgpErrors.damaged({
     message:
       'The armour of the encrypted file is damaged: it contains characters that are not base64.',
+  });
+}
+
+function tooMuchText() {
+  return openpgpErrors.damaged({
+    message: `The encrypted file contains more than ${MOST_OTHER_BYTES >> 20} MiB of other text.`,
   });
 }
 

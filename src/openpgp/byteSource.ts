@@ -52,11 +52,6 @@ export class ByteSource {
     }
   }
 
-  /** Reads and drops all that is left. */
-  async drain(): Promise<void> {
-    while ((await this.some(Infinity)) !== undefined);
-  }
-
   async close(): Promise<void> {
     await this.chunks.return?.();
   }

@@ -9,6 +9,10 @@ import { readPacket, Tag, wholeBody, type Packet } from './packets';
 export const LITERAL_HEAD = Buffer.from([0x62, 0, 0, 0, 0, 0]);
 
 const CHUNK = 1 << 17;
+/** Signatures before the content. */
+const MOST_PACKETS = 1000;
+/** Signatures and padding after the content. */
+const MOST_TRAILING_BYTES = 64 << 20;
 
 /**
  * The content of a decrypted message: the literal data, unpacked where it was compressed. Signatures
@@ -26,19 +30,31 @@ export async function* readContent(
     if (packet.tag === Tag.literal) yield* literal(packet);
     else if (depth < 2) yield* readContent(inflated(packet), depth + 1);
     else throw noContent();
-    await source.drain();
+    await skipRest(source);
   } finally {
     await source.close();
   }
 }
 
 async function dataPacket(source: ByteSource): Promise<Packet> {
-  for (;;) {
+  for (let count = 0; count < MOST_PACKETS; count++) {
     const packet = await readPacket(source);
     if (packet?.tag === Tag.literal || packet?.tag === Tag.compressed) return packet;
     const passed: unknown[] = [Tag.marker, Tag.onePassSignature, Tag.signature];
     if (packet === undefined || !passed.includes(packet.tag)) throw noContent();
     await wholeBody(packet);
+  }
+  throw noContent();
+}
+
+async function skipRest(source: ByteSource): Promise<void> {
+  let bytes = 0;
+  for await (const { length } of source.rest()) {
+    bytes += length;
+    if (bytes <= MOST_TRAILING_BYTES) continue;
+    throw openpgpErrors.damaged({
+      message: `The encrypted file is damaged: more than ${MOST_TRAILING_BYTES >> 20} MiB follow its content.`,
+    });
   }
 }
 

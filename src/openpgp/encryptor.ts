@@ -18,6 +18,8 @@ export { readPublicKeys, type PublicKeyInfo } from './recipients';
 
 /** 65,011,712 bytes are hashed for a passphrase: the most that the format can say, and gpg's own choice. */
 const S2K_COUNT = 255;
+/** Trying one takes up to a third of a second. gpg writes only one. */
+const MOST_PASSPHRASES = 16;
 
 export interface EncryptorOptions {
   /** For the validity of keys. */
@@ -137,6 +139,11 @@ async function sessionKeys(head: MessageHead, secrets: DecryptionSecrets): Promi
     }
   }
   if (byItsPassphrase !== undefined) {
+    if (forPassphrases.length > MOST_PASSPHRASES) {
+      throw openpgpErrors.unsupported({
+        message: `The file is encrypted with more than ${MOST_PASSPHRASES} passphrases.`,
+      });
+    }
     const found = forPassphrases.map((body) => byPassphrase(body, byItsPassphrase));
     const keys = (await Promise.all(found)).filter((key) => key !== undefined);
     if (keys.length === 0) throw wrongPassphrase();

@@ -11,7 +11,11 @@ export type RecordFields = { [field: string]: RecordValue };
 
 /** Consul names fields by texts only; what is none has a name all the same. */
 function nameOf(value: RecordValue): string {
-  return JSON.stringify(value, (_, one: unknown) => (typeof one === 'bigint' ? String(one) : one));
+  const name = JSON.stringify(value, (_, one: unknown) =>
+    typeof one === 'bigint' ? String(one) : one,
+  );
+  // Names inside of names are escaped again, which doubles their length at each level.
+  return name.slice(0, 1024);
 }
 
 /**

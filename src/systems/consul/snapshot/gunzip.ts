@@ -7,6 +7,8 @@ const OUTPUT_BYTES = 1024 * 1024;
 const MAX_PENDING_BYTES = 1024 * 1024;
 const MAX_SLICE_BYTES = 256 * 1024;
 const MIN_SLICE_BYTES = 1024;
+/** Input in a row that unpacks to nothing: a name in the header, empty blocks or empty members. */
+const MAX_EMPTY_BYTES = 4 * 1024 * 1024;
 /** How a gzip file begins; no tar does. */
 const GZIP = [0x1f, 0x8b] as const;
 
@@ -19,6 +21,7 @@ export class Gunzip {
   private readonly zlib = createGunzip({ chunkSize: OUTPUT_BYTES });
   private taken = 0;
   private consumed = 0;
+  private consumedAtOutput = 0;
   private unpacked = false;
   private ended = false;
   private probing = false;
@@ -31,6 +34,7 @@ export class Gunzip {
     this.zlib.on('data', (piece: Buffer) => {
       // What the probe unpacks to is none of the file's content.
       if (this.probing) return;
+      this.consumedAtOutput = this.consumed;
       this.queue.push(piece);
       // Not now: zlib starts on the next piece once this event is over.
       queueMicrotask(() => this.drain());
@@ -62,6 +66,9 @@ export class Gunzip {
       this.taken += slice.length;
       this.zlib.write(slice, () => {
         this.consumed += slice.length;
+        if (this.consumed - this.consumedAtOutput > MAX_EMPTY_BYTES) {
+          this.fail(this.zlib.bytesWritten < this.consumed ? trailing() : withoutContent());
+        }
         if (this.taken - this.consumed <= MAX_PENDING_BYTES) this.wake();
       });
     }
@@ -159,6 +166,12 @@ export class Gunzip {
 function trailing() {
   return snapshotErrors.trailingData({
     message: 'There is extra data after the end of the gzip stream.',
+  });
+}
+
+function withoutContent() {
+  return snapshotErrors.badGzip({
+    message: `The compressed data is damaged: more than ${MAX_EMPTY_BYTES >> 20} MiB of it contain nothing.`,
   });
 }
 

@@ -11,7 +11,7 @@ import {
   type ValueKind,
 } from './recordTypes';
 import { snapshotErrors } from '../../shared/snapshotErrors';
-import { SmallRecords } from './smallRecords';
+import { keptName, SmallRecords } from './smallRecords';
 
 /** Told of each key. `buffer[start, end)` is only lent. @param size bytes of the whole record */
 export type KeyListener = (buffer: Buffer, start: number, end: number, size: number) => void;
@@ -19,6 +19,7 @@ export type KeyListener = (buffer: Buffer, start: number, end: number, size: num
 /** Names kept for comparing; beyond it only numbers are. */
 const MAX_NAMES = 100_000;
 const MAX_LISTED = 10_000;
+const MAX_KEY_BYTES = 4096;
 /** The check that every node with an agent has, and no other node. */
 const AGENT_CHECK = 'serfHealth';
 const NOTHING = Buffer.alloc(0);
@@ -104,25 +105,25 @@ export class RecordFacts implements RecordSink {
         this.keyEnd = end;
         return;
       case Field.Session:
-        if (end > start) this.session = buffer.toString('utf8', start, end);
+        if (end > start) this.session = keptName(buffer, start, end);
         return;
       case Field.Node:
-        this.node = buffer.toString('utf8', start, end);
+        this.node = keptName(buffer, start, end);
         return;
       case Field.NodeId:
-        this.nodeId = buffer.toString('utf8', start, end);
+        this.nodeId = keptName(buffer, start, end);
         return;
       case Field.ServiceName:
-        this.serviceName = buffer.toString('utf8', start, end);
+        this.serviceName = keptName(buffer, start, end);
         return;
       case Field.CheckId:
-        this.checkId = buffer.toString('utf8', start, end);
+        this.checkId = keptName(buffer, start, end);
         return;
       case Field.PeerName:
         this.peer = end > start;
         return;
       case Field.Datacenter:
-        if (this.datacenter === '') this.datacenter = buffer.toString('utf8', start, end);
+        if (this.datacenter === '') this.datacenter = keptName(buffer, start, end);
         return;
       default:
         this.small.raw(field, buffer, start, end);
@@ -191,7 +192,7 @@ export class RecordFacts implements RecordSink {
     this.onKey?.(this.keyBuffer, this.keyStart, this.keyEnd, size);
     if (this.session !== '') {
       if (this.locks.length < MAX_LISTED) {
-        const key = this.keyBuffer.toString('utf8', this.keyStart, this.keyEnd);
+        const key = keptName(this.keyBuffer, this.keyStart, this.keyEnd, MAX_KEY_BYTES);
         this.locks.push(`${this.session} ${key}`);
       }
       this.session = '';
@@ -233,7 +234,7 @@ export class RecordFacts implements RecordSink {
   private check(): void {
     this.checks += this.checksHere;
     if (this.checkId !== AGENT_CHECK) return;
-    for (const name of this.servicesHere) {
+    for (const name of this.servicesHere.splice(0)) {
       if (this.agentServices.size < MAX_LISTED) this.agentServices.add(name);
     }
   }

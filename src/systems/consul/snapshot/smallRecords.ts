@@ -2,6 +2,17 @@ import { fieldTable, type FieldTable, type ValueKind } from './recordTypes';
 
 const MAX_NAMES = 100_000;
 const MAX_LISTED = 10_000;
+const MAX_NAME_BYTES = 512;
+
+/** A name or an ID for the report. Thousands of them stay in memory, so only the beginning of a very long one is kept. */
+export function keptName(
+  buffer: Buffer,
+  start: number,
+  end: number,
+  most = MAX_NAME_BYTES,
+): string {
+  return buffer.toString('utf8', start, Math.min(end, start + most));
+}
 
 /** Fields that are looked at, by record type. Their numbers are beyond those of keys and registrations. */
 const FIELDS: Readonly<Record<number, readonly string[]>> = {
@@ -44,7 +55,7 @@ export class SmallRecords {
 
   raw(field: number, buffer: Buffer, start: number, end: number): void {
     const name = NAMES[field - FIRST];
-    if (name !== undefined) this.now[name] = buffer.toString('utf8', start, end);
+    if (name !== undefined) this.now[name] = keptName(buffer, start, end);
   }
 
   other(field: number, kind: ValueKind): void {
@@ -77,10 +88,12 @@ export class SmallRecords {
         keep(this.accessors, now['AccessorID'], MAX_LISTED);
         return;
       case 25:
-        if (now['AuthMethod'] !== undefined) this.wantedMethods.add(now['AuthMethod']);
+        if (now['AuthMethod'] !== undefined && this.wantedMethods.size < MAX_LISTED)
+          this.wantedMethods.add(now['AuthMethod']);
         return;
       case 27:
-        if (now['Name'] !== undefined) this.methods.add(now['Name']);
+        if (now['Name'] !== undefined && this.methods.size < MAX_NAMES)
+          this.methods.add(now['Name']);
         return;
       default:
     }

@@ -8,6 +8,8 @@ import { isTooDeep, listed, MAX_DEPTH, sumOf, treeText } from './tree';
 
 /** The text is held in memory while it is parsed. Thousands of apps take some megabytes. */
 const MAX_BYTES = 64 * 1024 * 1024;
+/** A parsed value takes up to twenty times the memory of its text. An app has some hundred. */
+const MAX_VALUES = 2_000_000;
 
 const NAMES = [
   [MARATHON_KINDS.group, 'Group'],
@@ -108,10 +110,16 @@ function parse(bytes: Buffer): unknown {
   } catch (cause) {
     throw bad('it is not UTF-8 text', cause);
   }
+  const { values, isCut } = outline(text);
+  if (values > MAX_VALUES) {
+    throw snapshotErrors.tooLarge({
+      message: `The export has over ${MAX_VALUES} values, too many for a Marathon export.`,
+    });
+  }
   try {
     return JSON.parse(text) as unknown;
   } catch (cause) {
-    if (!isCut(text)) throw bad('it is not JSON', cause);
+    if (!isCut) throw bad('it is not JSON', cause);
     throw snapshotErrors.truncated({
       message: 'The export is cut off: its last bracket is missing.',
       cause,
@@ -119,8 +127,9 @@ function parse(bytes: Buffer): unknown {
   }
 }
 
-/** Brackets are open at the end, outside of what stands in quotes. */
-function isCut(text: string): boolean {
+/** Counts values by commas and brackets outside of quotes. The text is cut off if brackets are open at its end. */
+function outline(text: string): { values: number; isCut: boolean } {
+  let values = 0;
   let depth = 0;
   let quoted = false;
   for (let at = 0; at < text.length; at++) {
@@ -129,10 +138,13 @@ function isCut(text: string): boolean {
       if (char === '\\') at++;
       else if (char === '"') quoted = false;
     } else if (char === '"') quoted = true;
-    else if (char === '{' || char === '[') depth++;
+    else if (char === '{' || char === '[') {
+      depth++;
+      values++;
+    } else if (char === ',') values++;
     else if (char === '}' || char === ']') depth--;
   }
-  return quoted || depth > 0;
+  return { values, isCut: quoted || depth > 0 };
 }
 
 function reportOf(document: MarathonExport, contentBytes: number): SnapshotReport {

@@ -5,7 +5,7 @@ import { MarathonChecker } from './checker';
 import { listed, treeText } from './tree';
 
 /** A variable whose name speaks of a secret. */
-const SECRET = /"([^"]*(?:pass|secret|token|credential)[^"]*)": "(?:[^"\\]|\\.)+"/gi;
+const SECRET = /"(?=[^"]*(?:pass|secret|token|credential))([^"]*)": "(?:[^"\\]|\\.)+"/gi;
 
 /** Reads an export so that one can look at its groups, apps and pods one by one. */
 export class MarathonContentsReader implements ContentsReader {

@@ -32,6 +32,8 @@ export function isHardware({ type, device = '' }: Pick<TarEntry, 'type' | 'devic
 /** PATH_MAX and NAME_MAX of Linux. */
 const MAX_PATH_BYTES = 4096;
 const MAX_NAME_BYTES = 255;
+/** The paths of all links, which stay in memory. */
+const MAX_LINK_BYTES = 192 << 20;
 
 /**
  * Judges the entries of a volume's tar before they are put back. A link that merely points elsewhere is kept, as
@@ -41,6 +43,7 @@ const MAX_NAME_BYTES = 255;
 export class EntryChecker {
   private entries = 0;
   private holes = 0;
+  private linkBytes = 0;
   private readonly links = new Set<string>();
 
   /** @param what for messages: `volumes/node1/data` */
@@ -91,6 +94,10 @@ export class EntryChecker {
   }
 
   private keep(path: string): void {
+    this.linkBytes += path.length;
+    if (this.linkBytes > MAX_LINK_BYTES) {
+      throw this.bomb(`has links whose paths have over ${MAX_LINK_BYTES >> 20} MiB together`);
+    }
     this.links.add(path);
     if (this.links.size > this.limits.links) {
       throw this.bomb(`has over ${this.limits.links} links`);

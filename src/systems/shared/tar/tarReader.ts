@@ -31,6 +31,10 @@ interface TarReaderOptions {
 
 /** Names and attributes before an entry, together: far over what any file system holds. */
 const MAX_EXTENSION_BYTES = 1 << 20;
+/** All header blocks of one entry, with the map of a sparse file. */
+const MAX_HEADER_BYTES = 16 << 20;
+/** Zeros after the end: tools fill up to 10 kB, or some megabytes for tapes. */
+const MAX_FILL_BYTES = 64 << 20;
 
 const enum Part {
   Header,
@@ -150,6 +154,9 @@ export class TarReader {
     if (this.fill === BLOCK) {
       this.fill = 0;
       this.lastHeadEnd = this.offset + n;
+      if (this.lastHeadEnd - this.headStart > MAX_HEADER_BYTES) {
+        throw this.bad(`the headers of an entry have more than ${MAX_HEADER_BYTES >> 20} MiB`);
+      }
       if (this.part === Part.SparseMap) this.sparseMap();
       else this.header(this.block);
     }
@@ -159,7 +166,7 @@ export class TarReader {
   private header(block: Buffer): void {
     if (isEmptyBlock(block)) {
       if (!this.extensions.isEmpty) throw this.bad('an extended header belongs to no entry');
-      this.emptyBlocks++;
+      if (++this.emptyBlocks * BLOCK > MAX_FILL_BYTES) throw this.trailing();
       return;
     }
     if (this.emptyBlocks > 0) throw this.trailing();

@@ -18,6 +18,9 @@ import {
 } from './layout';
 import { memberOf, mismatch, missing, outOfOrder, refuseMember, type Member } from './members';
 
+/** The list of members stays in memory. This is enough for some 250,000 definitions. */
+const MAX_SUMS_BYTES = 32 << 20;
+
 /** Told what an archive holds while its bytes pass. Buffers are only lent. */
 export interface ArchiveListener {
   definition?: OnDefinition;
@@ -46,6 +49,9 @@ export class ArchiveReader {
   private readonly tar: TarReader;
   private readonly names = new Set<string>();
   private readonly sums: string[] = [];
+  /** Of the contents, in the manifest's order; known once the head has ended. */
+  private folders: readonly string[] = [];
+  private readonly closedFolders = new Set<string>();
   private sumsBytes = 0;
   private member: Member | undefined;
   private name = '';
@@ -136,7 +142,7 @@ export class ArchiveReader {
     if (this.summary !== undefined) throw outOfOrder(this.name);
     this.headEnd();
     if (this.open?.folder !== member.folder) {
-      if (this.contents.some(({ folder }) => folder === member.folder)) throw outOfOrder(this.name);
+      if (this.closedFolders.has(member.folder)) throw outOfOrder(this.name);
       this.closeContent();
       if (member.folder !== this.nextFolder()) throw this.otherFolder(member.folder);
       this.open = new ContentReader(member.folder, this.contentSums, (entry) =>
@@ -184,6 +190,11 @@ export class ArchiveReader {
     const line = `${this.hash?.digest('hex') ?? ''}  ${name}\n`;
     this.sums.push(line);
     this.sumsBytes += line.length;
+    if (this.sumsBytes > MAX_SUMS_BYTES) {
+      throw snapshotErrors.tooLarge({
+        message: `The list of definitions in the backup has more than ${MAX_SUMS_BYTES >> 20} MiB.`,
+      });
+    }
     if (member.kind === 'summary') this.readSummary();
     else this.head.take(member, name, this.text);
   }
@@ -203,6 +214,7 @@ export class ArchiveReader {
   private headEnd(): void {
     if (this.head.sha256 !== undefined) return;
     this.head.end();
+    if (this.manifest !== undefined) this.folders = contentFolders(this.manifest);
     this.listener.headEnd?.();
   }
 
@@ -211,6 +223,7 @@ export class ArchiveReader {
     if (this.open === undefined) return undefined;
     const summary = this.open.end();
     this.contents.push(summary);
+    this.closedFolders.add(summary.folder);
     this.open = undefined;
     this.listener.contentEnd?.(summary);
     return summary;
@@ -245,12 +258,11 @@ export class ArchiveReader {
   }
 
   private nextFolder(): string | undefined {
-    return this.manifest && contentFolders(this.manifest)[this.contents.length];
+    return this.folders[this.contents.length];
   }
 
   private otherFolder(folder: string) {
-    const isKnown = this.manifest && contentFolders(this.manifest).includes(folder);
-    if (isKnown === true) return missing(`${this.nextFolder() ?? ''}/`);
+    if (this.folders.includes(folder)) return missing(`${this.nextFolder() ?? ''}/`);
     return snapshotErrors.unexpectedMember({
       message: `The archive holds ${JSON.stringify(folder.slice(0, 200))}, which its manifest does not name.`,
     });

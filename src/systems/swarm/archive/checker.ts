@@ -35,7 +35,8 @@ export const INCOMPLETE = 'snapshot.incomplete:';
 /** What stays of an archive once it has been read. */
 class ReportFacts {
   private readonly servers: SnapshotReport['servers'] = [];
-  private readonly reasons: string[] = [];
+  /** Why a content will be refused, by its folder. */
+  private readonly reasons = new Map<string, string>();
   /** Entries whose times no engine can set, by the folder of the content. */
   private readonly lostTimes = new Map<string, number>();
 
@@ -50,8 +51,8 @@ class ReportFacts {
   }
 
   /** A content that a restore will refuse. */
-  refused({ code, message }: ClusterBackupError): void {
-    this.reasons.push(`${code}: ${message}`);
+  refused(folder: string, { code, message }: ClusterBackupError): void {
+    this.reasons.set(folder, `${code}: ${message}`);
   }
 
   lostTime(folder: string): void {
@@ -66,11 +67,12 @@ class ReportFacts {
       ...(reader.open === undefined ? [] : [reader.open.soFar()]),
     ];
     const incomplete = reader.summary?.incomplete ?? [];
+    const lost = new Set(incomplete.map(({ folder }) => folder));
+    const imageFolders = new Set(manifest?.images?.map(({ folder }) => folder));
     const isWhole = ({ folder }: { folder: string }) =>
-      folder !== manifest?.raft?.folder && !incomplete.some((one) => one.folder === folder);
+      folder !== manifest?.raft?.folder && !lost.has(folder);
     const dumps = contents.filter((one) => isWhole(one) && isPlainContent(one.folder));
-    const isImage = ({ folder }: { folder: string }) =>
-      manifest?.images?.some((image) => image.folder === folder) === true;
+    const isImage = ({ folder }: { folder: string }) => imageFolders.has(folder);
     const images = contents.filter((one) => isWhole(one) && isImage(one));
     const volumes = contents.filter(
       (one) => isWhole(one) && !isPlainContent(one.folder) && !isImage(one),
@@ -80,9 +82,7 @@ class ReportFacts {
       ...incomplete.map(
         ({ folder, message }) => `${INCOMPLETE} ${folder} is not whole: ${message}`,
       ),
-      ...this.reasons.filter(
-        (line) => !incomplete.some(({ folder }) => line.includes(`: ${folder} `)),
-      ),
+      ...[...this.reasons].flatMap(([folder, line]) => (lost.has(folder) ? [] : line)),
     ];
     const bytesOf = (of: { bytes: number }[]) => of.reduce((sum, { bytes }) => sum + bytes, 0);
     const stats: RecordStat[] = [
@@ -133,12 +133,14 @@ function factsOf(
   incomplete: { folder: string; message: string }[],
 ): SnapshotReport['facts'] {
   const { swarm, engine, mode, parts, volumes, dumps = [] } = manifest;
+  const dumpAt = new Map(dumps.map((one) => [one.folder, one]));
+  const volumeAt = new Map(volumes.map((one) => [one.folder, one]));
   const lost = incomplete.map(({ folder, message }) => {
-    const dump = dumps.find((one) => one.folder === folder);
+    const dump = dumpAt.get(folder);
     if (dump !== undefined) {
       return { kind: 'dump', name: `${dump.service}/${dump.name}`, node: undefined, message };
     }
-    const { name, node } = volumes.find((one) => one.folder === folder) ?? { name: folder };
+    const { name, node } = volumeAt.get(folder) ?? { name: folder };
     return { kind: node === undefined ? 'part' : 'volume', name, node, message };
   });
   const left = [...manifest.left, ...lost];
@@ -253,7 +255,7 @@ export class SwarmChecker implements SnapshotChecker {
       this.entries?.check(entry);
     } catch (error) {
       if (!isClusterBackupError(error)) throw error;
-      this.facts.refused(error);
+      this.facts.refused(this.folder, error);
       // One reason is enough for a content.
       this.entries = undefined;
     }

@@ -1,0 +1,263 @@
+import { Readable } from 'node:stream';
+import { gzipSync } from 'node:zlib';
+import type { SnapshotChecker } from '../../../src/core/ports';
+import { LITERAL_HEAD, readContent } from '../../../src/openpgp/content';
+import { createEncryptor } from '../../../src/openpgp/encryptor';
+import { Tag, writePacket } from '../../../src/openpgp/packets';
+import { passphrasePacket } from '../../../src/openpgp/passphrasePacket';
+import { RaftChecker } from '../../../src/systems/consul/snapshot/checker';
+import { MarathonChecker } from '../../../src/systems/dcos/marathon/checker';
+import { exportText } from '../../../src/systems/dcos/marathon/tree';
+import { sign } from '../../../src/systems/shared/tar/tarHeaders';
+import { TarReader } from '../../../src/systems/shared/tar/tarReader';
+import { SwarmChecker } from '../../../src/systems/swarm/archive/checker';
+import { UcpChecker } from '../../../src/systems/ucp/archive/checker';
+import { snapOf, tarHeader } from '../../support/snapshots/archives';
+import { kv, stateBin } from '../../support/snapshots/records';
+import { CREATED, manifestOf, swarmArchive, tarWith } from '../../support/snapshots/swarm';
+import { ucpMembers } from '../../support/snapshots/ucp';
+import { faulty } from './reader';
+import type { Reader } from './reader';
+
+type Chunks = AsyncIterable<Buffer> | Iterable<Buffer>;
+
+/** A format has no time limit of its own: its source has. Slow input is valid input that comes a few bytes at a time. */
+interface Format {
+  name: string;
+  usual: [count: number, of: string];
+  expected: Omit<Reader['expected'], 'slow'>;
+  valid(count: number): Promise<Buffer> | Buffer;
+  endless(valid: Buffer): Chunks;
+  oversized(valid: Buffer): Chunks;
+  read(chunks: Chunks): Promise<unknown>;
+}
+
+function readerOf(format: Format): Reader {
+  const [count, of] = format.usual;
+  return {
+    name: format.name,
+    usual: `${count.toLocaleString('en')} ${of}`,
+    expected: { ...format.expected, slow: /^read: intact/ },
+    async prepare(trial) {
+      const { fault, scale, draw } = trial;
+      const valid = await format.valid(fault === undefined ? count * scale : 20);
+      async function* chunks() {
+        const isOwn = fault === 'endless' || fault === 'oversized';
+        const input = isOwn
+          ? format[fault](valid)
+          : fault === 'slow'
+            ? [valid]
+            : faulty(valid, trial, 0);
+        for await (const bytes of input) {
+          for (let at = 0; at < bytes.length;)
+            yield bytes.subarray(at, (at += fault === 'slow' ? draw.between(1, 7) : 1 << 16));
+        }
+      }
+      return () => format.read(chunks()).then(() => 'intact');
+    },
+  };
+}
+
+const times = <T>(count: number, make: (at: number) => T): T[] =>
+  Array.from({ length: count }, (_, at) => make(at));
+const files = (count: number) =>
+  times(count, (at) => ({ name: `./ucp-kv/${at}`, content: 'text' }));
+const withoutEnd = (tar: Buffer): Buffer => tar.subarray(0, -1024);
+
+function* forever(head: Buffer, filler: Buffer): Generator<Buffer> {
+  yield head;
+  const block = Buffer.alloc(filler.length * Math.ceil(2 ** 16 / filler.length), filler);
+  for (;;) yield block;
+}
+
+const checkedBy = (open: () => SnapshotChecker) => async (chunks: Chunks) => {
+  const checker = open();
+  for await (const chunk of chunks) await checker.push(chunk);
+  return checker.finish();
+};
+
+/** @param type flag of a tar header. A sparse file, "S", announces another block of its map. */
+async function headerOf(type: string, size: number): Promise<Buffer> {
+  const header = await tarHeader('file', size);
+  header.write(type, 156);
+  if (type === 'S') header[482] = 1;
+  sign(header);
+  return header;
+}
+
+/** Copies of one tar entry, each with its number in place of "NUMBER" in its path. */
+function* numbered(tar: Buffer): Generator<Buffer> {
+  const place = tar.indexOf('NUMBER');
+  for (let at = 100_000; ; at++) {
+    const entry = Buffer.from(withoutEnd(tar));
+    entry.write(String(at), place);
+    yield entry;
+  }
+}
+
+const encryptor = createEncryptor({ s2kCount: 0 });
+const passphrase = 'correct horse';
+const drained = (stream: Readable) => stream.forEach(() => undefined);
+const decrypted = async (chunks: Chunks) =>
+  drained(await encryptor.decrypt(Readable.from(chunks), { passphrase }));
+const MARKER = writePacket(Tag.marker, Buffer.from('PGP'));
+const BEGIN = '-----BEGIN PGP MESSAGE-----\n';
+
+async function encrypted(kilobytes: number): Promise<Buffer> {
+  const plain = Readable.from([Buffer.alloc(kilobytes * 1000)]);
+  const { stream } = await encryptor.encrypt(plain, { kind: 'passphrase', passphrase });
+  return Buffer.concat((await stream.toArray()) as Buffer[]);
+}
+
+const formats: Format[] = [
+  {
+    name: 'Consul snapshot',
+    usual: [10_000, 'keys'],
+    expected: {
+      truncated: /^snapshot.truncated/,
+      endless: /^snapshot.badGzip: .* contain nothing/,
+      duplicated: /^snapshot.trailingData/,
+      oversized: /^snapshot.tooLarge/,
+    },
+    valid: (count) => snapOf(stateBin(times(count, (at) => kv(`app/${at}`, 'value')))),
+    endless: (valid) => forever(valid, gzipSync('')),
+    async *oversized() {
+      yield gzipSync(await tarHeader('meta.json', 2 ** 32));
+    },
+    read: checkedBy(() => new RaftChecker()),
+  },
+  {
+    name: 'swarm backup',
+    usual: [500, 'volumes'],
+    expected: {
+      truncated: /^snapshot.truncated/,
+      endless: /^snapshot.tooLarge: The list of definitions/,
+      duplicated: /^snapshot.trailingData/,
+      oversized: /^snapshot.tooLarge/,
+    },
+    async valid(count) {
+      const tar = await tarWith(files(2));
+      return swarmArchive({
+        volumes: times(count, (at) => ({ node: 'node1', name: `v${at}`, tar })),
+      });
+    },
+    async *endless() {
+      yield withoutEnd(
+        await tarWith([{ name: 'manifest.json', content: JSON.stringify(manifestOf({})) }]),
+      );
+      yield* numbered(await tarWith([{ name: `stacks/${'x'.repeat(2000)}NUMBER.compose.yaml` }]));
+    },
+    async *oversized() {
+      yield await tarHeader('manifest.json', 2 ** 32);
+    },
+    read: checkedBy(() => new SwarmChecker()),
+  },
+  {
+    name: 'UCP backup',
+    usual: [2000, 'files'],
+    expected: {
+      truncated: /^snapshot.(truncated|notUcp)/,
+      endless: /^snapshot.trailingData/,
+      duplicated: /^snapshot.trailingData/,
+      oversized: /^snapshot.bomb: .* links whose paths/,
+    },
+    valid: (count) => tarWith([...ucpMembers(), ...files(count)]),
+    endless: (valid) => forever(valid, Buffer.of(0)),
+    async *oversized(valid) {
+      yield withoutEnd(valid);
+      const name = `./ucp-kv/${`${'x'.repeat(250)}/`.repeat(8)}NUMBER`;
+      yield* numbered(await tarWith([{ name, type: 'symlink', linkname: 'x' }]));
+    },
+    read: checkedBy(() => new UcpChecker()),
+  },
+  {
+    name: 'Marathon export',
+    usual: [1000, 'apps'],
+    expected: {
+      truncated: /^snapshot.(truncated|notMarathon)/,
+      endless: /^snapshot.tooLarge: .* bytes/,
+      duplicated: /^snapshot.badExport/,
+      oversized: /^snapshot.tooLarge: .* values/,
+    },
+    valid(count) {
+      const apps = times(count, (at) => ({ id: `/app${at}`, cpus: 1, env: { PORT: '80' } }));
+      return Buffer.from(exportText({ id: '/', apps }, { takenAt: CREATED }));
+    },
+    endless: (valid) => forever(valid, Buffer.from(' ')),
+    oversized: (valid) => [valid.subarray(0, -2), Buffer.from(`,"x":[${'{},'.repeat(1e7)}{}]}`)],
+    read: checkedBy(() => new MarathonChecker()),
+  },
+  {
+    name: 'tar',
+    usual: [2000, 'files'],
+    expected: {
+      truncated: /^snapshot.truncated/,
+      endless: /^snapshot.badTar: .* more than 16 MiB/,
+      duplicated: /^snapshot.trailingData/,
+      oversized: /^snapshot.badTar: .* extended header/,
+    },
+    valid: (count) => tarWith(files(count)),
+    async *endless() {
+      yield* forever(await headerOf('S', 0), Buffer.of(1));
+    },
+    async *oversized() {
+      yield await headerOf('x', 2 ** 32);
+    },
+    async read(chunks) {
+      const reader = new TarReader({ entry: () => undefined }, { what: 'The tar', filled: true });
+      for await (const chunk of chunks) reader.push(chunk);
+      reader.finish();
+    },
+  },
+  {
+    name: 'OpenPGP message',
+    usual: [5000, 'kB'],
+    expected: {
+      truncated: /^openpgp.damaged/,
+      endless: /^openpgp.damaged/,
+      duplicated: /^openpgp.damaged: .* extra data/,
+      oversized: /^openpgp.unsupported: .* more than 16 passphrases/,
+    },
+    valid: encrypted,
+    endless: () => forever(MARKER, MARKER),
+    oversized: (valid) => [
+      ...times(900, () => passphrasePacket(Buffer.alloc(32), 'other', 0)),
+      valid,
+    ],
+    read: decrypted,
+  },
+  {
+    name: 'OpenPGP message as text',
+    usual: [2000, 'kB'],
+    expected: {
+      truncated: /^openpgp.damaged/,
+      endless: /^openpgp.damaged: .* other text/,
+      duplicated: /^openpgp.damaged: A second/,
+      oversized: /^openpgp.damaged: .* other text/,
+    },
+    async valid(count) {
+      const lines = (await encrypted(count)).toString('base64').replace(/.{1,64}/g, '$&\n');
+      return Buffer.from(`${BEGIN}\n${lines}-----END PGP MESSAGE-----\n`);
+    },
+    endless: (valid) => forever(valid, Buffer.from('Regards\n')),
+    oversized: () => [Buffer.from(`${BEGIN}Comment: ${'x'.repeat(5 << 20)}`)],
+    read: decrypted,
+  },
+  {
+    name: 'packets inside an OpenPGP message',
+    usual: [5000, 'kB'],
+    expected: {
+      truncated: /^openpgp.damaged/,
+      endless: /^openpgp.damaged: .* no readable content/,
+      // Packets after the content are skipped.
+      duplicated: /^read/,
+      oversized: /^openpgp.damaged: .* follow its content/,
+    },
+    valid: (count) => writePacket(Tag.literal, Buffer.concat([LITERAL_HEAD], count * 1000)),
+    endless: () => forever(MARKER, MARKER),
+    oversized: (valid) => [valid, Buffer.alloc(65 << 20)],
+    read: (chunks) => drained(Readable.from(readContent(Readable.from(chunks)))),
+  },
+];
+
+export const readers = formats.map(readerOf);
