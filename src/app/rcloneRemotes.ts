@@ -24,7 +24,10 @@ export async function rcloneRemotes(
 ): Promise<[string, Record<string, string>][]> {
   try {
     const options = { env, timeout: TIMEOUT_MS, maxBuffer: MOST_BYTES, windowsHide: true };
-    const { stdout } = await run('rclone', ['--ask-password=false', 'config', 'dump'], options);
+    const { stdout } = await run('rclone', ['--ask-password=false', 'config', 'dump'], {
+      ...options,
+      killSignal: 'SIGKILL',
+    });
     const remotes = Object.entries(dumped.parse(JSON.parse(stdout)));
     return remotes.map(([name, settings]) => [name, withoutSecrets(settings)]);
   } catch {

@@ -1,4 +1,3 @@
-import { text } from 'node:stream/consumers';
 import { copyFolders, copyName } from '../copyNames';
 import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { Backup, Manifest } from '../model';
@@ -192,6 +191,7 @@ class LocationUpdate {
     const expired = [...there].filter(([id, copies]) =>
       kept.has(id) ? false : copies.every(isLeft) || copies.some(isWhole),
     );
+    const localIds = new Set(local.map(({ manifest }) => manifest.id));
     for (const [id, copies] of expired.reverse()) {
       try {
         for (const copy of copies) await this.remove(copy);
@@ -199,8 +199,9 @@ class LocationUpdate {
         throwIfCancelled(context.signal);
         const { detail: _, ...info } = toErrorInfo(error);
         if (!['copies.denied', 'vault.notWritable'].includes(info.code)) throw error;
+        const removed = new Set(report.removed);
         const ids = expired.flatMap(([one, of]) =>
-          report.removed.includes(one) || of.every(isLeft) ? [] : one,
+          removed.has(one) || of.every(isLeft) ? [] : one,
         );
         report.notRemoved = { ids, error: info };
         context.log.info(
@@ -214,7 +215,7 @@ class LocationUpdate {
       context.log.info(
         `${parts.cluster}: deleted the copy of ${file} at ${target.to}, according to the policy.`,
       );
-      if (!local.some(({ manifest }) => manifest.id === id)) continue;
+      if (!localIds.has(id)) continue;
       report.stored = (report.stored ?? 1) - 1;
       await forgetCopy(vault, id, target.to, context);
     }
@@ -266,8 +267,8 @@ class LocationUpdate {
         } else if (!isLeft(copy)) {
           // By a link, or where case is ignored, both folders may be the same one.
           await this.writeManifest(name, moved);
-          const other = await text(await store.read(copy.name + MANIFEST, signal));
-          if (other === manifestText(moved)) return;
+          const other = await store.read(copy.name + MANIFEST, signal);
+          if (await hasText(other, manifestText(moved))) return;
           await store.remove(copy.name, signal);
         }
         await store.remove(copy.name + MANIFEST, signal);
@@ -297,12 +298,24 @@ class LocationUpdate {
 
 const manifestText = (manifest: Manifest): string => `${JSON.stringify(manifest, null, 2)}\n`;
 
+/** Whether a file is exactly this text. Reading stops at the first difference. */
+async function hasText(file: AsyncIterable<Buffer>, text: string): Promise<boolean> {
+  let rest = Buffer.from(text);
+  for await (const chunk of file) {
+    if (!rest.subarray(0, chunk.length).equals(chunk)) return false;
+    rest = rest.subarray(chunk.length);
+  }
+  return rest.length === 0;
+}
+
 /** A copy may exist twice, in the folders of a cluster's old and new name. */
 function groupById(copies: readonly Copied[]): Map<string, Copied[]> {
   const groups = new Map<string, Copied[]>();
   for (const copy of copies) {
     const { id } = copy.backup.manifest;
-    groups.set(id, [...(groups.get(id) ?? []), copy]);
+    const group = groups.get(id) ?? [];
+    group.push(copy);
+    groups.set(id, group);
   }
   return groups;
 }

@@ -1,16 +1,12 @@
-import { createReadStream } from 'node:fs';
 import { Agent as HttpsAgent } from 'node:https';
 import type { Agent } from 'node:http';
 import { BlockList, isIP } from 'node:net';
-import { text } from 'node:stream/consumers';
 import { createSecureContext, rootCertificates } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import { HttpProxyAgent } from 'http-proxy-agent';
 import { HttpsProxyAgent } from 'https-proxy-agent';
+import { FileLimitError, readSmallFile } from '../smallFile';
 import { copyErrors } from './errors';
-
-/** The largest file with certificates: that of a whole system has 200 kB. */
-const MOST_CA_BYTES = 16 << 20;
 
 export interface Connection {
   /** Undefined where Node's own do. */
@@ -57,7 +53,7 @@ export async function connectionTo(
 
 /** The certificates of a file, besides those that Node trusts anyway: other locations are reached by the same process. */
 async function trust(caFile: string, env: NodeJS.ProcessEnv): Promise<SecureContext> {
-  const read = (file: string) => text(createReadStream(file, { end: MOST_CA_BYTES }));
+  const read = async (file: string) => (await readSmallFile(file)).toString();
   const extra = env['NODE_EXTRA_CA_CERTS'];
   try {
     const own = await read(caFile);
@@ -65,8 +61,9 @@ async function trust(caFile: string, env: NodeJS.ProcessEnv): Promise<SecureCont
     const ca = [...rootCertificates, own, ...(added === '' ? [] : [added])];
     return createSecureContext({ ca });
   } catch (cause) {
+    const why = cause instanceof Error ? cause.message : String(cause);
     throw copyErrors.badAddress({
-      message: `The certificates in ${caFile} can't be used: ${cause instanceof Error ? cause.message : String(cause)}.`,
+      message: `The certificates in ${caFile} can't be used: ${cause instanceof FileLimitError ? `the file ${why}` : why}.`,
       next: 'Correct AWS_CA_BUNDLE, or "ca_bundle" in the profile: the path of a readable PEM file.',
       cause,
     });

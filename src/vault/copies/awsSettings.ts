@@ -1,13 +1,18 @@
+import { join } from 'node:path';
 import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
-import { loadSharedConfigFiles } from '@smithy/core/config';
+import { getHomeDir, loadSharedConfigFiles } from '@smithy/core/config';
 import type { CopyAddress } from '../../core/copyAddress';
+import { FileLimitError, readSmallFile } from '../smallFile';
 import { connectionTo } from './awsConnection';
 import type { Connection } from './awsConnection';
 import { copyErrors } from './errors';
 
 type Options = Extract<CopyAddress, { kind: 's3' }>['options'];
 type Section = Partial<Record<string, string>>;
+
+/** A thousand profiles have some 200 kB. */
+const MOST_FILE_BYTES = 4 << 20;
 
 /** The SDK's warnings are for developers. */
 const SILENT = {
@@ -33,6 +38,8 @@ export interface AwsSettings extends Connection {
 export async function readAwsSettings(options: Options): Promise<AwsSettings> {
   const { env } = process;
   tidy(env);
+  await mustBeWithinLimits('AWS_CONFIG_FILE', '~/.aws/config');
+  await mustBeWithinLimits('AWS_SHARED_CREDENTIALS_FILE', '~/.aws/credentials');
   // Read again each time: the agent runs for months, and the SDK would use what it read first.
   const { configFile, credentialsFile } = await loadSharedConfigFiles({ ignoreCache: true });
   const name = options.profile ?? env['AWS_PROFILE'] ?? 'default';
@@ -71,6 +78,20 @@ export async function readAwsSettings(options: Options): Promise<AwsSettings> {
       ignoreConfiguredEndpointUrls: true,
     },
   };
+}
+
+/** The SDK reads its files without a limit for size or time. A file that can't be opened counts as empty there. */
+async function mustBeWithinLimits(variable: string, usual: string): Promise<void> {
+  const named = process.env[variable] ?? usual;
+  const path = named.startsWith('~/') ? join(getHomeDir(), named.slice(2)) : named;
+  await readSmallFile(path, MOST_FILE_BYTES).catch((cause: unknown) => {
+    if (!(cause instanceof FileLimitError)) return;
+    throw copyErrors.badAddress({
+      message: `The AWS configuration file ${path} ${cause.message}.`,
+      next: `Check the file, or set ${variable} to the path of another one.`,
+      cause,
+    });
+  });
 }
 
 /** An empty variable, as Compose sets it, is the same as none; a line ending from a secret's file is not part of a key. */

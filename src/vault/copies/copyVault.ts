@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path/posix';
-import { joinAddress } from '../../core/copyAddress';
+import { joinAddress, placeText } from '../../core/copyAddress';
 import { unreadableTexts } from '../../core/copyText';
 import {
   coreErrors,
@@ -17,6 +17,7 @@ import { parseManifest } from '../manifestFile';
 import { fileOf } from '../manifestReader';
 import { MANIFEST } from '../names';
 import { copyErrors } from './errors';
+import { readContents, withLimits } from './limits';
 
 /** Manifests that are fetched at once. */
 const AT_ONCE = 8;
@@ -43,9 +44,12 @@ export async function listCopies(
     signal,
   }: { address: string; folders?: readonly string[]; file?: string; signal: AbortSignal },
 ): Promise<CopyListing> {
-  const files: CopiedFile[] = [];
-  for (const folder of folders) files.push(...(await store.list(folder, signal)));
-  const sizes = new Map(files.map(({ name, bytes }) => [name, bytes]));
+  // By name, because a location may list a file twice.
+  const sizes = new Map<string, number>();
+  for (const folder of folders) {
+    for (const { name, bytes } of await store.list(folder, signal)) sizes.set(name, bytes);
+  }
+  const files = Array.from(sizes, ([name, bytes]) => ({ name, bytes }));
   const stop = new AbortController();
   const either = AbortSignal.any([signal, stop.signal]);
   const copies: Copied[] = [];
@@ -132,12 +136,14 @@ function cut(manifest: Manifest, bytes: number): Manifest {
 /** Copies as a vault that one can read from, so that all that reads a backup reads copies as well. */
 export function copyVault(store: CopyStore, address: string, log: Log): Vault {
   const { signal } = new AbortController();
-  const names = new Map<string, string>();
+  const limited = withLimits(store, placeText(address));
+  const files = new Map<string, CopiedFile>();
   const told = new Set<string>();
   let problems: VaultProblem[] = [];
   const list = async (cluster = ''): Promise<Backup[]> => {
-    const found = await listCopies(store, { address, folders: [cluster], signal });
-    for (const { backup, name } of found.copies) names.set(backup.manifest.id, name);
+    const found = await listCopies(limited, { address, folders: [cluster], signal });
+    for (const { backup, name } of found.copies)
+      files.set(backup.manifest.id, { name, bytes: backup.manifest.bytes });
     problems = found.unreadable.map(({ name, error }) => ({
       path: joinAddress(address, name),
       error,
@@ -160,9 +166,9 @@ export function copyVault(store: CopyStore, address: string, log: Log): Vault {
     problems: () => problems,
     get: async (id) => (await list()).find(({ manifest }) => manifest.id === id),
     async read({ manifest }) {
-      if (!names.has(manifest.id)) await list(manifest.cluster);
-      const name = names.get(manifest.id);
-      if (name !== undefined) return store.read(name, signal);
+      if (!files.has(manifest.id)) await list(manifest.cluster);
+      const file = files.get(manifest.id);
+      if (file !== undefined) return readContents(store, file, joinAddress(address, file.name));
       throw coreErrors.unknownBackup({
         message: `There is no backup ${manifest.id} at ${address}.`,
       });

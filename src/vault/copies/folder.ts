@@ -1,6 +1,7 @@
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { dirname, join, relative, resolve, sep } from 'node:path';
-import type { CopiedFile, CopyStore } from '../../core/ports';
+import { throwIfCancelled } from '../../core/errors';
+import type { CopyStore } from '../../core/ports';
 import { errnoOf, vaultError, vaultErrors } from '../errors';
 import { FOLDER_MODE, openNew, renameSynced, syncFolder, writeNewFile } from '../files';
 import { STALE_MS } from '../heartbeat';
@@ -12,6 +13,7 @@ import { open, rename, rm } from '../patient';
 import { newOwner } from '../process';
 import { recoverVault } from '../recover';
 import { copyErrors } from './errors';
+import { FileList } from './fileList';
 import { readBack } from './readBack';
 import { pieces } from './reading';
 
@@ -45,15 +47,17 @@ export function openFolder(folder: string, known?: KnownVaults): CopyStore {
       return lock;
     },
 
-    async list(inner) {
+    async list(inner, signal) {
       await mark.mustBeThere();
-      const found: CopiedFile[] = [];
+      const found = new FileList(root);
       const walk = async (at: string): Promise<void> => {
         const entries = await readdir(at, { withFileTypes: true }).catch((error: unknown) => {
           if (errnoOf(error) === 'ENOENT') return [];
           throw vaultError(error, 'Listing copies', at, 'read');
         });
+        const above = at === root ? '' : `${relative(root, at).replaceAll(sep, '/')}/`;
         for (const entry of entries) {
+          throwIfCancelled(signal);
           const path = join(at, entry.name);
           if (entry.isDirectory()) await walk(path);
           else if (entry.isFile() && !/^\.|\.(partial|tmp)$/.test(entry.name)) {
@@ -62,12 +66,12 @@ export function openFolder(folder: string, known?: KnownVaults): CopyStore {
               throw vaultError(error, 'Listing copies', path, 'read');
             });
             if (file === undefined) continue;
-            found.push({ name: relative(root, path).replaceAll(sep, '/'), bytes: file.size });
+            found.add(above + entry.name, file.size);
           }
         }
       };
       await walk(inner === '' ? root : pathOf(inner));
-      return found;
+      return found.files;
     },
 
     async put(name, file, { signal, progress }) {

@@ -1,5 +1,8 @@
+import { pipeline, Transform } from 'node:stream';
+import type { Readable } from 'node:stream';
+import { verifyErrors } from '../../core/operations/verify';
 import { withOwnSignal } from '../../core/ownSignal';
-import type { CopyStore, ProgressUpdate, VaultLock } from '../../core/ports';
+import type { CopiedFile, CopyStore, ProgressUpdate, VaultLock } from '../../core/ports';
 import { copyErrors } from './errors';
 
 const MINUTE = 60_000;
@@ -8,13 +11,15 @@ const MINUTE = 60_000;
 export interface CopyLimits {
   /** For each request, and for reading a manifest. */
   response: number;
-  /** For an upload that makes no progress. However long it takes, only a standstill ends it. */
+  /** For a transfer that is slower than `SLOWEST`. A faster one may take any time. */
   progress: number;
 }
 
 const LIMITS: CopyLimits = { response: 5 * MINUTE, progress: 10 * MINUTE };
 /** How long (ms) to wait for the end of a cancelled request, and for the release of a lock. */
 const END_MS = 5_000;
+/** Bytes per second. A few bytes now and then are no progress. */
+const SLOWEST = 1024;
 
 /**
  * Gives up requests that a location does not respond to. A disconnected share does not even respond to being cancelled: such a
@@ -55,7 +60,7 @@ export function withLimits(store: CopyStore, place: string, limits = LIMITS): Co
     remove: (name, signal) => request(signal, (own) => store.remove(name, own)),
     put: (name, file, context) =>
       limited(context.signal, limits.progress, stalled, (signal, goesOn) => {
-        const isFurther = furthest();
+        const isFurther = furthest((SLOWEST * limits.progress) / 1000);
         const progress = (update: ProgressUpdate): void => {
           if (isFurther(update)) goesOn();
           context.progress(update);
@@ -64,20 +69,77 @@ export function withLimits(store: CopyStore, place: string, limits = LIMITS): Co
       }),
     async read(name, signal) {
       // The signal has to end the stream, too, which is read after this has returned.
-      const stream = await request(signal, () => store.read(name, signal));
+      const stream = relayed(await request(signal, () => store.read(name, signal)));
       const timer = setTimeout(() => stream.destroy(silent), limits.response);
       return stream.once('close', () => clearTimeout(timer));
     },
   };
 }
 
-/** Tells whether an update shows more than all before it: what is only sent again is no progress. */
-function furthest(): (update: ProgressUpdate) => boolean {
+/**
+ * Reads the contents of a copy, which may take any time at the minimum transfer rate.
+ *
+ * @param file with the size in its manifest
+ * @param path of the copy, for people
+ * @throws `copies.unreachable`; the stream also fails with `verify.storedSize` as soon as it is too long
+ */
+export async function readContents(
+  store: CopyStore,
+  { name, bytes }: CopiedFile,
+  path: string,
+  { progress } = LIMITS,
+): Promise<Readable> {
+  const slow = copyErrors.unreachable({
+    message: `${path} did not respond, or sent less than 1 KiB per second, for ${progress / MINUTE} minutes.`,
+    next: 'Check the network and the storage, and try again, or use another copy.',
+  });
+  const stop = new AbortController();
+  const source = await limited(stop.signal, progress, slow, (own) => {
+    own.addEventListener('abort', () => stop.abort());
+    return store.read(name, stop.signal);
+  });
+  const isFurther = furthest((SLOWEST * progress) / 1000);
+  let done = 0;
+  const stream = relayed(source, ({ length }) => {
+    done += length;
+    if (isFurther({ phase: path, done, unit: 'bytes' })) timer.refresh();
+    if (done <= bytes) return undefined;
+    return verifyErrors.storedSize({
+      message: `${path} has more than the ${bytes} bytes that its manifest states.`,
+    });
+  });
+  const timer = setTimeout(() => {
+    // Time in which the reader takes nothing is not the location's fault.
+    if (!source.isPaused()) stream.destroy(slow);
+  }, progress).unref();
+  source.on('resume', () => timer.refresh()).once('end', () => clearTimeout(timer));
+  return stream.once('close', () => {
+    clearTimeout(timer);
+    if (!source.readableEnded) stop.abort();
+  });
+}
+
+/** The same bytes in a stream that fails at once when it is destroyed. A download or a file first waits for its next bytes. */
+function relayed(source: Readable, refusal?: (chunk: Buffer) => Error | undefined): Readable {
+  const relay = new Transform({
+    highWaterMark: 1 << 20,
+    transform: (chunk: Buffer, _, done) => done(refusal?.(chunk), chunk),
+  });
+  return pipeline(source, relay, () => undefined);
+}
+
+/**
+ * Tells whether an update shows more than all before it: what is only sent again is no progress.
+ *
+ * @param step bytes that count as progress
+ */
+function furthest(step: number): (update: ProgressUpdate) => boolean {
   let phase: string | undefined;
   let most = 0;
   return (update) => {
     const { done = 0 } = update;
-    if (update.phase === phase && done <= most) return false;
+    const enough = most + (update.unit === 'bytes' ? step : 1);
+    if (update.phase === phase && done < enough) return false;
     ({ phase } = update);
     most = done;
     return true;

@@ -48,10 +48,22 @@ export function openRemote(remote: string): CopyStore {
     return out;
   };
 
+  const parse = <T>(schema: z.ZodType<T>, out: string): T => {
+    try {
+      return schema.parse(JSON.parse(out));
+    } catch (cause) {
+      throw copyErrors.failed({
+        message: `The output of rclone for ${where} is incomplete or not valid.`,
+        next: 'Try again. If this happens again, update rclone, and check the RCLONE_ variables in the environment.',
+        cause,
+      });
+    }
+  };
+
   const abilities = async (signal: AbortSignal): Promise<Abilities> => {
     if (known !== undefined) return known;
     const out = await must(['rc', '--loopback', 'operations/fsinfo', `fs=${remote}`], signal);
-    const { Hashes, Features } = information.parse(JSON.parse(out));
+    const { Hashes, Features } = parse(information, out);
     const [checksum] = CHECKSUMS.flatMap((algorithm) => {
       const name = Hashes?.find((one) => one.toLowerCase().replace('-', '') === algorithm);
       return name === undefined ? [] : { algorithm, name };
@@ -68,7 +80,7 @@ export function openRemote(remote: string): CopyStore {
     const { out, error, isNotFound } = await rclone.run(args, signal);
     if (isNotFound) return undefined;
     if (error !== undefined) throw error;
-    return listed.parse(JSON.parse(out));
+    return parse(listed, out);
   };
 
   /** rclone does not find a folder that this user may not see either: the folder above it shows which of them it is. */

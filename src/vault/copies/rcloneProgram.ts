@@ -1,11 +1,10 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcessByStdio } from 'node:child_process';
-import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { coreErrors, throwIfCancelled } from '../../core/errors';
 import type { ClusterBackupError } from '../../core/errors';
 import { copyErrors } from './errors';
+import { listTooLong } from './fileList';
 
 /** What rclone ends with if there is no such folder or file (rclone.org/docs, "Exit code"). */
 const NOT_FOUND = [3, 4];
@@ -13,6 +12,10 @@ const NOT_FOUND = [3, 4];
 const NOT_FOUND_WORDS = /(directory|object) not found|is a directory or doesn't exist/i;
 /** Progress with `--stats-one-line`: "100M / 1 GBytes, 10%, 5 MBytes/s, ETA 3m". */
 const STATS = /, (\d+)%, /;
+/** Output other than the contents of a file. A listing has some 200 bytes for each file. */
+const MOST_BYTES = 64 << 20;
+/** Characters of a message that are kept. */
+const LONGEST_LINE = 4096;
 
 type Child = ChildProcessByStdio<Writable, Readable, Readable>;
 
@@ -53,7 +56,7 @@ export class RcloneProgram {
     });
     child.stdin.on('error', () => undefined);
     let last = '';
-    createInterface({ input: child.stderr }).on('line', (line) => {
+    readLines(child.stderr, (line) => {
       const [, done] = STATS.exec(line) ?? [];
       if (done !== undefined) percent?.(Number(done));
       else if (line.trim() !== '') last = line;
@@ -84,8 +87,17 @@ export class RcloneProgram {
   ): Promise<RcloneEnd & { out: string }> {
     const { child, ended } = this.start(args, signal, percent);
     child.stdin.end(input);
-    const [out, end] = await Promise.all([text(child.stdout), ended]);
-    return { out, ...end };
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    for await (const chunk of child.stdout as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
+      if (bytes > MOST_BYTES) {
+        child.kill('SIGKILL');
+        throw listTooLong(this.where, `${MOST_BYTES >> 20} MiB`);
+      }
+      chunks.push(chunk);
+    }
+    return { out: Buffer.concat(chunks).toString(), ...(await ended) };
   }
 
   private notStarted(cause: NodeJS.ErrnoException): ClusterBackupError {
@@ -95,6 +107,17 @@ export class RcloneProgram {
     }
     return copyErrors.failed({ message: `rclone did not start: ${cause.message}.`, cause });
   }
+}
+
+/** Reports the beginning of each line. Node's own reader keeps a line of any length in memory. */
+function readLines(stream: Readable, onLine: (line: string) => void): void {
+  let rest = '';
+  stream.setEncoding('utf8').on('data', (text: string) => {
+    const lines = (rest + text).split(/[\r\n]/).map((line) => line.slice(0, LONGEST_LINE));
+    rest = lines.pop() ?? '';
+    for (const line of lines) onLine(line);
+  });
+  stream.once('end', () => onLine(rest));
 }
 
 /** Which error rclone's last line means; the first that matches counts. */

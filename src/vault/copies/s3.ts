@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import {
   CopyObjectCommand,
@@ -9,9 +10,10 @@ import {
 } from '@aws-sdk/client-s3';
 import type { CopyAddress } from '../../core/copyAddress';
 import { throwIfCancelled } from '../../core/errors';
-import type { CopiedFile, CopyStore } from '../../core/ports';
+import type { CopyStore } from '../../core/ports';
 import { readAwsSettings } from './awsSettings';
 import { copyErrors } from './errors';
+import { FileList, listTooLong } from './fileList';
 import { readBack } from './readBack';
 import { collect, Requests } from './s3Requests';
 import { Checksums, Upload } from './s3Upload';
@@ -21,8 +23,6 @@ type Bucket = Extract<CopyAddress, { kind: 's3' }>;
 
 /** How often a download that broke off is gone on with. */
 const READS = 5;
-/** In one listing: hourly backups of a cluster for fifty years. */
-const MOST_FILES = 1_000_000;
 const MOST_PAGES = 10_000;
 
 /** How long (ms) a server may take to be reached, and to go on. However long a transfer takes, only silence ends it. */
@@ -76,7 +76,7 @@ export async function openBucket(
   const store: CopyStore = {
     list: (folder, signal) =>
       requests.ask('s3:ListBucket', signal, async (limited) => {
-        const found: CopiedFile[] = [];
+        const found = new FileList(where);
         const top = keyOf('');
         const seen = new Set<string>();
         let ContinuationToken: string | undefined;
@@ -85,15 +85,12 @@ export async function openBucket(
           const asked = { Bucket: bucket, Prefix, ContinuationToken };
           const page = await client.send(new ListObjectsV2Command(asked), limited);
           for (const { Key = '', Size = 0 } of page.Contents ?? []) {
-            found.push({ name: Key.slice(top.length), bytes: Size });
+            found.add(Key.slice(top.length), Size);
           }
           ContinuationToken = nextPage(page.IsTruncated, page.NextContinuationToken, seen);
-          if (found.length > MOST_FILES || seen.size > MOST_PAGES) {
-            const message = `${where} lists more than ${MOST_FILES} files or ${MOST_PAGES} pages.`;
-            throw copyErrors.incompleteList({ message });
-          }
+          if (seen.size > MOST_PAGES) throw listTooLong(where, `${MOST_PAGES} pages`);
         } while (ContinuationToken !== undefined);
-        return found;
+        return found.files;
       }),
 
     async put(name, file, context) {
@@ -204,7 +201,7 @@ export async function openBucket(
 /**
  * The token of a listing's next page; undefined at the end.
  *
- * @param seen the tokens so far
+ * @param seen checksums of the tokens so far
  * @throws `copies.incompleteList` if there are more pages, and no way to get them
  */
 function nextPage(
@@ -218,11 +215,13 @@ function nextPage(
       message: 'The storage service cut off a list, and returned no token for the rest of it.',
     });
   }
-  if (seen.has(token)) {
+  // The token itself would keep its whole page in memory.
+  const sum = createHash('sha256').update(token).digest('base64');
+  if (seen.has(sum)) {
     throw copyErrors.incompleteList({
       message: 'The storage service returns the same page of a list again and again.',
     });
   }
-  seen.add(token);
+  seen.add(sum);
   return token;
 }

@@ -209,7 +209,7 @@ export class Upload {
   private async parts(UploadId: string, signal: AbortSignal): Promise<Map<number, Part>> {
     const parts = new Map<number, Part>();
     // A part that is not listed is sent again, so a list that is cut off does no harm.
-    for (let last = -1, next = 0; next > last;) {
+    for (let last = -1, next = 0; next > last && Math.max(next, parts.size) < MOST_PARTS;) {
       last = next;
       const asked = { ...this.target, UploadId, PartNumberMarker: String(next) };
       const page = await this.requests.ask('s3:ListMultipartUploadParts', signal, (options) =>

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { PassThrough } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CopyStore, ProgressUpdate } from '../../../src/core/ports';
-import { withLimits } from '../../../src/vault/copies/limits';
+import { listCopies } from '../../../src/vault/copies/copyVault';
+import { readContents, withLimits } from '../../../src/vault/copies/limits';
 import { withCode } from './fixtures';
 
 const hangs = (): Promise<never> => new Promise(() => undefined);
@@ -58,6 +59,51 @@ describe('the limits of a location', () => {
       upload((time) => time % 2),
       withCode('copies.unreachable'),
     );
+  });
+
+  it('end an upload of a few bytes at a time', async () => {
+    const store = limited({
+      async put(_, __, { signal: own, progress }) {
+        for (let done = 1; done <= 20 && !own.aborted; done += 1) {
+          await delay(10);
+          progress({ ...update(done), unit: 'bytes' });
+        }
+        return undefined;
+      },
+    });
+    await assert.rejects(
+      store.put('x', file, { signal, progress: () => undefined }),
+      withCode('copies.unreachable'),
+    );
+  });
+
+  it('count only the time of a download in which its reader waits', async () => {
+    const block = Buffer.alloc(1 << 20);
+    async function* blocks() {
+      yield* Array.from({ length: 8 }, () => block);
+      await hangs();
+    }
+    const store = { ...limited({}), read: () => Promise.resolve(Readable.from(blocks())) };
+    const stream = await readContents(store, { name: 'x', bytes: 9 << 20 }, 'x', {
+      response: 50,
+      progress: 50,
+    });
+    await delay(150);
+    let bytes = 0;
+    await assert.rejects(
+      stream.forEach((chunk: Buffer) => {
+        bytes += chunk.length;
+      }),
+      /less than 1 KiB per second/,
+    );
+    assert.equal(bytes, 8 << 20);
+  });
+
+  it('allow 200,000 files, and count a file once that is listed again', async () => {
+    const files = Array.from({ length: 200_000 }, () => ({ name: 'a.manifest.json', bytes: 1e9 }));
+    const store = limited({ list: () => Promise.resolve(files) });
+    const { unreadable } = await listCopies(store, { address: 's3://box', signal });
+    assert.equal(unreadable.length, 1);
   });
 
   it('let a cancelled request end by itself', async () => {

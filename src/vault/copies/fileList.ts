@@ -1,0 +1,34 @@
+import type { CopiedFile } from '../../core/ports';
+import { copyErrors } from './errors';
+
+/** In one listing: hourly backups of a cluster for fifty years. */
+const MOST_FILES = 1_000_000;
+const MOST_NAME_BYTES = 128 << 20;
+
+/** The files of a location, collected while it lists them. */
+export class FileList {
+  readonly files: CopiedFile[] = [];
+  private nameBytes = 0;
+
+  /** @param where the location, for messages */
+  constructor(private readonly where: string) {}
+
+  /** @throws `copies.incompleteList` above the limits */
+  add(name: string, bytes: number): void {
+    // Copied, because a part of a response keeps the whole response in memory.
+    const copied = Buffer.from(name);
+    this.nameBytes += copied.length;
+    if (this.files.length === MOST_FILES) throw listTooLong(this.where, `${MOST_FILES} files`);
+    if (this.nameBytes > MOST_NAME_BYTES)
+      throw listTooLong(this.where, `${MOST_NAME_BYTES >> 20} MiB of file names`);
+    this.files.push({ name: copied.toString(), bytes });
+  }
+}
+
+/** @param limit with its unit: "10000 pages" */
+export function listTooLong(where: string, limit: string) {
+  return copyErrors.incompleteList({
+    message: `${where} lists more than ${limit}.`,
+    next: 'Use a folder or prefix that contains only copies, or move old copies to another one.',
+  });
+}
