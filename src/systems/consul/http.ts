@@ -39,13 +39,21 @@ export async function countItems(stream: Readable): Promise<number | undefined> 
   let loose = '';
 
   for await (const chunk of stream as AsyncIterable<Uint8Array>) {
-    for (const byte of chunk) {
-      if (inString) {
-        if (escaped) escaped = false;
-        else if (byte === BACKSLASH) escaped = true;
-        else if (byte === QUOTE) inString = false;
+    for (let at = 0; at < chunk.length; at++) {
+      if (escaped) {
+        escaped = false;
         continue;
       }
+      if (inString) {
+        // Most of a list is text, and a search passes it many times faster than this loop.
+        const quote = chunk.indexOf(QUOTE, at);
+        const end = quote < 0 ? chunk.length : quote;
+        if (quote < 0) escaped = endsInEscape(chunk, at, end);
+        else inString = endsInEscape(chunk, at, end);
+        at = end;
+        continue;
+      }
+      const byte = chunk[at] ?? 0;
       if (byte <= 0x20) continue;
       if (OPEN.includes(byte)) {
         if (closed) return undefined;
@@ -68,6 +76,13 @@ export async function countItems(stream: Readable): Promise<number | undefined> 
   if (!closed) return loose === NULL ? 0 : undefined;
   if (loose !== '' || inString) return undefined;
   return filled ? commas + 1 : 0;
+}
+
+/** Whether a range ends with an odd number of backslashes. */
+function endsInEscape(bytes: Uint8Array, start: number, end: number): boolean {
+  let first = end;
+  while (first > start && bytes[first - 1] === BACKSLASH) first--;
+  return (end - first) % 2 === 1;
 }
 
 /** What is asked of Consul, in a few words for messages: "back up", "list the tokens". */

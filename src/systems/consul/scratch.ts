@@ -5,12 +5,15 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { SnapshotReport, StartScratch } from '../../core/ports';
+import { HttpClient } from '../shared/http';
 import { noAnswer, startProgram } from '../shared/scratchProgram';
 import type { ScratchProgram } from '../shared/scratchProgram';
 import { consulErrors } from './errors';
 import { startContainer } from './scratchContainer';
 
 const HOST = '127.0.0.1';
+/** Milliseconds for asking once whether it is ready. */
+const PATIENCE = 5000;
 /** Its own node, and what agents elsewhere have to confirm. */
 const MOVING = ['node', 'service', 'check', 'session', 'coordinate'];
 
@@ -23,7 +26,7 @@ export const startScratch: StartScratch = async (options, context) => {
   const name = `rehearsal-${randomBytes(4).toString('hex')}`;
   const settings = settingsOf(name, report);
   const whyNot = ({ address, ended }: Server) =>
-    noAnswer(() => isLed(address, name), ended, context.signal);
+    noAnswer(() => isLed(address, name, context.signal), ended, context.signal);
   let server: Server = await startFromPath(settings, options);
   try {
     let why = await whyNot(server);
@@ -94,14 +97,22 @@ function settingsOf(name: string, { facts, counts }: SnapshotReport): Record<str
 }
 
 /** Whether the very server that was started answers there, and leads. */
-async function isLed(address: string, name: string): Promise<boolean> {
+export async function isLed(address: string, name: string, signal: AbortSignal): Promise<boolean> {
+  const http = new HttpClient({
+    origin: address,
+    pathPrefix: '',
+    headers: {},
+    timeouts: { connect: PATIENCE, headers: PATIENCE, idle: PATIENCE },
+    where: 'The Consul of the rehearsal',
+  });
+  const ask = async (path: string) => (await http.getText({ path, signal })).text;
   try {
-    const self = await fetch(`${address}/v1/agent/self`);
-    if (!self.ok || !(await self.text()).includes(`"${name}"`)) return false;
-    const leader = await fetch(`${address}/v1/status/leader`);
-    return leader.ok && (await leader.text()).length > 2;
+    if (!(await ask('/v1/agent/self')).includes(`"${name}"`)) return false;
+    return (await ask('/v1/status/leader')).length > 2;
   } catch {
     return false;
+  } finally {
+    await http.close();
   }
 }
 

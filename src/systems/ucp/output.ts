@@ -2,12 +2,17 @@ import type { Duplex, Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import * as z from 'zod';
 import { maskSharePasswords, redact } from '../../core/redact';
+import { ucpErrors } from './errors';
 
 /** What is looked at of a line, and what is kept of it; characters. */
 const READ = 16 * 1024;
 const KEPT = 1000;
 /** Lines that are kept of a run. */
 const LINES = 200;
+/** Bytes of the log of a run. */
+const LONGEST_LOG = 256 << 20;
+/** Bytes that show that a run continues, if no line ends in them. */
+const PROGRESS = 1024;
 
 type LogLevel = 'debug' | 'info' | 'warning' | 'error' | 'fatal';
 
@@ -39,6 +44,7 @@ export class ProductLog {
   readonly #decoder = new StringDecoder('utf8');
   #rest = '';
   #skipping = false;
+  #bytes = 0;
   readonly lines: LogLine[] = [];
   /** The first that says that all is over. */
   fatal: LogLine | undefined;
@@ -50,7 +56,14 @@ export class ProductLog {
     private readonly told: (line: LogLine) => void,
   ) {}
 
+  /** @throws `ucp.failed` if the log is too long */
   push(chunk: Buffer): void {
+    this.#bytes += chunk.length;
+    if (this.#bytes > LONGEST_LOG) {
+      throw ucpErrors.failed({
+        message: `The UCP container wrote more than ${LONGEST_LOG >> 20} MiB of log messages and was stopped.`,
+      });
+    }
     this.#text(this.#decoder.write(chunk));
   }
 
@@ -161,6 +174,7 @@ function printable(text: string): string {
 export class Silence {
   readonly #timer: NodeJS.Timeout;
   #last = Date.now();
+  #bytes = 0;
 
   /**
    * @param limit seconds
@@ -176,7 +190,7 @@ export class Silence {
     silent: () => void,
   ) {
     const milliseconds = limit * 1000;
-    connection.on('data', this.#heard).on('drain', this.#heard);
+    connection.on('data', this.#received).on('drain', this.#heard);
     this.#timer = setInterval(
       () => {
         if (this.#waitsForUs()) this.#heard();
@@ -191,10 +205,16 @@ export class Silence {
 
   stop(): void {
     clearInterval(this.#timer);
-    this.connection.off('data', this.#heard).off('drain', this.#heard);
+    this.connection.off('data', this.#received).off('drain', this.#heard);
   }
 
+  readonly #received = (chunk: Buffer): void => {
+    this.#bytes += chunk.length;
+    if (this.#bytes >= PROGRESS || chunk.includes('\n')) this.#heard();
+  };
+
   readonly #heard = (): void => {
+    this.#bytes = 0;
     this.#last = Date.now();
   };
 

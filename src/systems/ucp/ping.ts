@@ -1,6 +1,7 @@
 import { get } from 'node:https';
 import { isIPv6 } from 'node:net';
 import { coreErrors } from '../../core/errors';
+import { withTimeLimit } from '../shared/timeLimit';
 
 /** How a controller answered to `/_ping`. */
 export type Pinged =
@@ -45,7 +46,7 @@ export function ping(
       reject(coreErrors.cancelled({ message: 'Cancelled.' }));
       return;
     }
-    const over = AbortSignal.any([signal, AbortSignal.timeout(LIMIT)]);
+    const over = withTimeLimit(signal, LIMIT);
     const request = get(
       {
         host: address,

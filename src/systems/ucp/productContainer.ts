@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { isOlder } from '../shared/docker/engine/apiText';
-import { isStatus } from '../shared/docker/engine/errors';
+import { dockerErrors, isStatus } from '../shared/docker/engine/errors';
+import { responseText } from '../shared/docker/engine/responseText';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
 import { RUN_LABEL, remove } from '../shared/docker/cluster/helperContainers';
 import { createdSchema } from '../shared/docker/cluster/wire';
@@ -15,6 +16,8 @@ const MUST = 60_000;
 const SOCKET = '/var/run/docker.sock:/var/run/docker.sock';
 /** The first that answers a wait before it is over. */
 const EARLY_WAIT = '1.30';
+/** Of the response with the exit code. Whoever reads the container's output limits the time. */
+const EXIT_LIMITS = { size: 64 << 10, time: Infinity };
 
 /** The container in which a command of the product runs. */
 export class ProductContainer {
@@ -109,9 +112,9 @@ export class ProductContainer {
       ...{ timeout: Infinity, idle: Infinity },
     });
     const read = async (): Promise<number> => {
-      let text = '';
-      for await (const chunk of body.setEncoding('utf8') as AsyncIterable<string>) text += chunk;
-      const { StatusCode, Error: failure } = exitSchema.parse(JSON.parse(text));
+      const { purpose } = this.command;
+      const text = await responseText(body, { where: engine.where, purpose, ...EXIT_LIMITS });
+      const { StatusCode, Error: failure } = parseExit(text, node);
       if (failure?.Message === undefined) return StatusCode;
       throw ucpErrors.failed({
         message: `The engine on ${node} lost the container of ${this.command.version.title}: ${failure.Message}.`,
@@ -128,6 +131,15 @@ export class ProductContainer {
 
   #path(what: string): string {
     return `/containers/${this.#id ?? PRODUCT_NAME}${what}`;
+  }
+}
+
+function parseExit(text: string, node: string) {
+  try {
+    return exitSchema.parse(JSON.parse(text));
+  } catch (cause) {
+    const message = `The engine on ${node} did not return a valid exit code for a container.`;
+    throw dockerErrors.badAnswer({ message, cause });
   }
 }
 

@@ -1,11 +1,9 @@
-import type { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
-import { extract } from 'tar-stream';
 import * as z from 'zod';
 import { decodeText } from '../../core/config/textFile';
 import type { RunContext } from '../../core/ports';
 import { readSmallFile, whyUnreadable } from '../../vault/smallFile';
 import type { DockerEngine } from '../shared/docker/engine/engine';
+import { onlyFile } from '../shared/docker/engine/onlyFile';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
 import { ucpErrors } from './errors';
 
@@ -84,7 +82,7 @@ async function besideController(
     purpose: 'read the CA of the controller',
     signal,
   });
-  return firstFile(body);
+  return (await onlyFile(body, MAX_BYTES))?.bytes.toString('utf8');
 }
 
 async function swarmRoot(
@@ -94,20 +92,4 @@ async function swarmRoot(
   const purpose = 'describe its swarm';
   const { TLSInfo } = await engine.json('/swarm', { purpose, signal, timeout: 25 }, swarmSchema);
   return TLSInfo?.TrustRoot ?? undefined;
-}
-
-async function firstFile(stream: Readable): Promise<string | undefined> {
-  const entries = extract();
-  stream.on('error', (error) => entries.destroy(error)).pipe(entries);
-  try {
-    for await (const entry of entries) {
-      const { type, size } = entry.header;
-      return type === 'file' && size <= MAX_BYTES
-        ? (await buffer(entry)).toString('utf8')
-        : undefined;
-    }
-    return undefined;
-  } finally {
-    stream.destroy();
-  }
 }

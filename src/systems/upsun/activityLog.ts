@@ -23,6 +23,8 @@ const LONGEST_DELAY = 20;
 const LONGEST_LINE = 1 << 20;
 /** Characters of a log: far more than anybody reads. */
 const LONGEST_LOG = 16 << 20;
+/** Bytes of one response, with all that is repeated or no message. */
+const LONGEST_RESPONSE = 64 << 20;
 
 /** Turns pieces of a log into its lines, each once however often it is read. */
 export class LogReader {
@@ -32,7 +34,7 @@ export class LogReader {
   #unnamed = 0;
   #unnamedBefore = 0;
   #rest = '';
-  /** Characters of its lines, each counted once if it has an ID. */
+  /** Characters of its lines, each counted once. */
   #length = 0;
 
   /** The platform has said that nothing more comes. */
@@ -80,10 +82,11 @@ export class LogReader {
     if (seal === true) this.#sealed = true;
     const message = data?.message;
     if (message === undefined || message === '') return [];
-    if (id === undefined || !this.#seen.has(String(id))) this.#length += line.length;
-    if (id === undefined) return ++this.#unnamed > this.#unnamedBefore ? [message] : [];
-    if (this.#seen.has(String(id))) return [];
-    this.#seen.add(String(id));
+    const isNew =
+      id === undefined ? ++this.#unnamed > this.#unnamedBefore : !this.#seen.has(String(id));
+    if (!isNew) return [];
+    if (id !== undefined) this.#seen.add(String(id));
+    this.#length += line.length;
     return [message];
   }
 }
@@ -108,35 +111,41 @@ export async function readLog(
   const path = `${withoutQuery(api.path(href))}?max_delay=${delay}`;
   const begun = Date.now();
   let isThere = false;
+  let isTooLong = false;
   for (;;) {
     try {
       reader.again();
       const { body } = await api.stream(path, 'show the log of an activity', signal);
       isThere = true;
-      await readPiece(body, reader, told);
+      isTooLong = await readPiece(body, reader, told);
     } catch (error) {
       if (isCancellation(error)) return;
       const isEarly = isStatus(error, 404) && Date.now() - begun < patience.missing;
       // What else is refused stays refused; what was lost on the way is read again.
       if (!isEarly && isRefusal(error) && !isThere) return;
     }
-    if (reader.isFull()) told('The log is too long: the rest is not shown here.');
-    if (reader.isFull() || reader.isSealed() || signal.aborted) return;
+    if (isTooLong) told('The log is too long: the rest is not shown here.');
+    if (isTooLong || reader.isSealed() || signal.aborted) return;
     await pauseFor(patience.pause, signal).catch(() => undefined);
   }
 }
 
+/** @returns whether the log is too long */
 async function readPiece(
   body: Readable,
   reader: LogReader,
   told: (message: string) => void,
-): Promise<void> {
+): Promise<boolean> {
+  let bytes = 0;
   const decoder = new TextDecoder();
   try {
     for await (const chunk of body as AsyncIterable<Buffer>) {
       for (const message of reader.push(decoder.decode(chunk, { stream: true }))) told(message);
-      if (reader.isSealed() || reader.isFull()) return;
+      bytes += chunk.length;
+      if (reader.isFull() || bytes > LONGEST_RESPONSE) return true;
+      if (reader.isSealed()) break;
     }
+    return false;
   } finally {
     body.destroy();
   }

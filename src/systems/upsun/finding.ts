@@ -1,5 +1,6 @@
 import type * as z from 'zod';
 import type { RunContext, SetupOption } from '../../core/ports';
+import { httpErrors } from '../shared/httpErrors';
 import type { UpsunApi } from './api';
 import type { UpsunConnections } from './connection';
 import { described } from './environments';
@@ -17,6 +18,11 @@ import {
 const PAGE = 'page%5Bsize%5D=100';
 /** An answer whose pages never end is none. */
 const MOST_PAGES = 200;
+/** Characters of all responses for one list, and milliseconds. */
+const LONGEST_LIST = 64 << 20;
+const LIST_TIME = 300_000;
+
+type ListApi = Pick<UpsunApi, 'where' | 'path' | 'get'>;
 
 /**
  * What *Add Cluster* offers: organisations, projects of one or of the user, environments of a project.
@@ -26,18 +32,18 @@ const MOST_PAGES = 200;
 export async function upsunOptions(
   upsun: UpsunConnections,
   field: string,
-  { signal }: RunContext,
+  { signal }: Pick<RunContext, 'signal'>,
 ): Promise<SetupOption[]> {
   const api = await upsun.api();
   const { organization } = upsun.connection;
   switch (field) {
     case 'organization':
-      return byLabel(await organisations(api, signal));
+      return byLabel(await organisations(forOneList(api), signal));
     case 'project':
       return byLabel(
         organization === undefined
-          ? await projectsOfUser(api, signal)
-          : await projectsOf(api, organization, signal),
+          ? await projectsOfUser(forOneList(api), signal)
+          : await projectsOf(forOneList(api), organization, signal),
       );
     case 'environments':
       return (await api.environments(signal)).map((environment) => ({
@@ -50,7 +56,33 @@ export async function upsunOptions(
   }
 }
 
-async function organisations(api: UpsunApi, signal: AbortSignal): Promise<SetupOption[]> {
+/** Limits the size and time of all responses together. */
+function forOneList(api: UpsunApi): ListApi {
+  const { where } = api;
+  const late = AbortSignal.timeout(LIST_TIME);
+  let length = 0;
+  return {
+    where,
+    path: (href) => api.path(href),
+    async get(path, schema, purpose, signal) {
+      const asked = `${where} was asked to ${purpose}`;
+      const next = 'Try again, or set `project` to the ID of the project in the configuration.';
+      const value = await api
+        .get(path, schema, purpose, AbortSignal.any([signal, late]))
+        .catch((error: unknown) => {
+          if (signal.aborted || !late.aborted) throw error;
+          const message = `${asked}, but did not finish within ${LIST_TIME / 60_000} minutes.`;
+          throw httpErrors.timeout({ message, next });
+        });
+      length += JSON.stringify(value).length;
+      if (length <= LONGEST_LIST) return value;
+      const message = `${asked}, but its result is larger than ${LONGEST_LIST >> 20} MiB.`;
+      throw httpErrors.tooLarge({ message, next });
+    },
+  };
+}
+
+async function organisations(api: ListApi, signal: AbortSignal): Promise<SetupOption[]> {
   const purpose = 'list the organisations';
   const items = await pages(api, `/organizations?${PAGE}`, organisationsSchema, purpose, signal);
   return items.map(({ id, label, name }) => ({
@@ -61,7 +93,7 @@ async function organisations(api: UpsunApi, signal: AbortSignal): Promise<SetupO
 }
 
 async function projectsOf(
-  api: UpsunApi,
+  api: ListApi,
   organisation: string,
   signal: AbortSignal,
 ): Promise<SetupOption[]> {
@@ -74,7 +106,7 @@ async function projectsOf(
 }
 
 /** All projects that the user may see, whatever organisation they are of; titles come from links of the answer. */
-async function projectsOfUser(api: UpsunApi, signal: AbortSignal): Promise<SetupOption[]> {
+async function projectsOfUser(api: ListApi, signal: AbortSignal): Promise<SetupOption[]> {
   const me = await api.get('/users/me', meSchema, 'show the user of the API token', signal);
   const path = `${pathOf('users', me.id)}/extended-access?filter%5Bresource_type%5D=project`;
   const purpose = 'list what the user can see';
@@ -83,19 +115,17 @@ async function projectsOfUser(api: UpsunApi, signal: AbortSignal): Promise<Setup
   for await (const page of eachPage(api, path, accessSchema, purpose, signal)) {
     for (const { resource_id: id } of page.items) ids.add(id);
     const links = Object.entries(page._links).filter(([name]) => name.startsWith('ref:projects:'));
-    await Promise.all(
-      links.map(async ([, href]) => {
-        const told = await api.get(
-          api.path(href),
-          referencesSchema,
-          'list the names of the projects',
-          signal,
-        );
-        for (const project of Object.values(told)) {
-          if (project !== null) known.set(project.id, project);
-        }
-      }),
-    );
+    for (const [, href] of links) {
+      const told = await api.get(
+        api.path(href),
+        referencesSchema,
+        'list the names of the projects',
+        signal,
+      );
+      for (const project of Object.values(told)) {
+        if (project !== null) known.set(project.id, project);
+      }
+    }
   }
   return [...ids].map((id) => option(id, known.get(id)?.title, [known.get(id)?.region]));
 }
@@ -109,27 +139,29 @@ function option(
   return { value: id, label: title ?? id, description: words.join(', ') };
 }
 
+/** A list that changes while its pages are read can contain an item twice. */
 function byLabel(options: SetupOption[]): SetupOption[] {
-  return options.sort((a, b) => a.label.localeCompare(b.label, 'en'));
+  const unique = new Map(options.map((one) => [one.value, one]));
+  return [...unique.values()].sort((a, b) => a.label.localeCompare(b.label, 'en'));
 }
 
 type Paged = z.ZodType<{ items: unknown[]; _links: Readonly<Record<string, string>> }>;
 
 async function pages<T extends Paged>(
-  api: UpsunApi,
+  api: ListApi,
   path: string,
   schema: T,
   purpose: string,
   signal: AbortSignal,
 ): Promise<z.infer<T>['items']> {
-  const items: unknown[] = [];
-  for await (const page of eachPage(api, path, schema, purpose, signal)) items.push(...page.items);
-  return items;
+  const items: unknown[][] = [];
+  for await (const page of eachPage(api, path, schema, purpose, signal)) items.push(page.items);
+  return items.flat();
 }
 
 /** Page after page, as its links lead: cursors are not ours to make. */
 async function* eachPage<T extends Paged>(
-  api: UpsunApi,
+  api: ListApi,
   path: string,
   schema: T,
   purpose: string,

@@ -7,6 +7,7 @@ import { remove } from '../../shared/docker/cluster/helperContainers';
 import { createdSchema } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { isStatus } from '../../shared/docker/engine/errors';
+import { responseText } from '../../shared/docker/engine/responseText';
 import { isObject, listAt, objectAt, textAt, type JsonObject } from '../archive/jsonValues';
 import { definitionId, type Definition, type DefinitionKind } from '../archive/layout';
 import { replayBody } from '../archive/replayBody';
@@ -35,6 +36,8 @@ export interface NodeWork {
 
 /** Seconds that a registry may take to give an image. */
 const PULL = 3600;
+/** Bytes and milliseconds of all progress messages of a pull. */
+const PULL_LIMITS = { size: 128 << 20, time: 6 * 3_600_000 };
 /** Milliseconds after which a container that can't start has mostly ended. */
 const LOOK = 500;
 
@@ -159,26 +162,26 @@ async function create(
   return Id;
 }
 
-async function pull(
+/** Lets an engine download an image. @throws `docker.*`, or the reason that the engine reports */
+export async function pull(
   engine: DockerEngine,
   image: string,
-  { signal, progress }: RunContext,
+  { signal, progress }: Pick<RunContext, 'signal' | 'progress'>,
 ): Promise<void> {
   progress({ phase: `Fetching the image ${image}` });
   // Without a tag, an engine fetches all of them.
   const isExact = /@|:[^/]+$/.test(image);
+  const purpose = `fetch the image ${image}`;
   const { body } = await engine.stream('/images/create', {
     method: 'POST',
     query: { fromImage: isExact ? image : `${image}:latest` },
-    purpose: `fetch the image ${image}`,
+    purpose,
     signal,
     timeout: PULL,
     idle: PULL,
   });
-  let said = '';
-  for await (const chunk of body as AsyncIterable<Buffer>)
-    said = (said + chunk.toString()).slice(-65_536);
-  const problem = /"error"\s*:\s*"([^"]*)"/.exec(said)?.[1];
+  const said = await responseText(body, { where: engine.where, purpose, ...PULL_LIMITS });
+  const problem = /"error"\s*:\s*"([^"]*)"/.exec(said.slice(-65_536))?.[1];
   if (problem !== undefined) throw new Error(`The image ${image} can't be fetched: ${problem}`);
 }
 

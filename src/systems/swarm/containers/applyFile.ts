@@ -11,7 +11,8 @@ import { nodeOf } from '../restore/planner';
 import type { LiveTarget } from '../restore/target';
 import type { NodeWork } from './apply';
 import { pathOn } from './decideFile';
-import { isMountedFile, isPlainPath, onlyFile, type MountedFile } from './mountedFiles';
+import { onlyFile } from '../../shared/docker/engine/onlyFile';
+import { isMountedFile, isPlainPath, type MountedFile } from './mountedFiles';
 import { isMissingPath } from './paths';
 import { notRehearsed } from './rehearsed';
 

@@ -1,8 +1,7 @@
 import { posix } from 'node:path';
-import type { Readable } from 'node:stream';
-import { extract, type Header } from 'tar-stream';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import { isStatus } from '../../shared/docker/engine/errors';
+import { onlyFile } from '../../shared/docker/engine/onlyFile';
 import { listAt, objectAt, textAt } from '../archive/jsonValues';
 import { PROJECT_LABEL, stackIn, type Definition } from '../archive/layout';
 import { isTransient, labelsOf, nameOf } from './order';
@@ -97,35 +96,6 @@ export async function readMountedFiles(
     }
   }
   return { configs: [...found.configs.values()], secrets: [...found.secrets.values()] };
-}
-
-/**
- * The file that a tar begins with; undefined where it is none, or too large.
- *
- * @param most bytes that it may have; 0 reads no content
- */
-export async function onlyFile(
-  body: Readable,
-  most: number,
-): Promise<{ header: MountedFile['File']; bytes: Buffer } | undefined> {
-  const tar = extract();
-  body.on('error', (error) => tar.destroy(error));
-  body.pipe(tar);
-  try {
-    for await (const entry of tar) {
-      const { type, size, mode, uid, gid }: Header = entry.header;
-      if (type !== 'file' || (most > 0 && size > most)) return undefined;
-      const header = { Mode: mode & 0o7777, UID: uid, GID: gid };
-      if (most === 0) return { header, bytes: Buffer.alloc(0) };
-      const chunks: Buffer[] = [];
-      for await (const chunk of entry as AsyncIterable<Buffer>) chunks.push(chunk);
-      return { header, bytes: Buffer.concat(chunks) };
-    }
-    return undefined;
-  } finally {
-    body.unpipe(tar);
-    body.destroy();
-  }
 }
 
 /** A file with the value of a secret that a container mounts. */

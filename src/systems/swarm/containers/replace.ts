@@ -36,7 +36,7 @@ async function post(
     signal,
     timeout: MUST / 1000,
   });
-  body.resume();
+  body.destroy();
 }
 
 /** Starts a container; one that runs already is as good. */
@@ -95,7 +95,7 @@ async function stop(engine: DockerEngine, id: string, name: string): Promise<voi
     signal,
     timeout: MUST / 1000 + seconds,
   });
-  body.resume();
+  body.destroy();
 }
 
 /** Brings an existing container back, and removes the one that was to take its place. @returns false when it is gone */

@@ -4,7 +4,7 @@ import type { ContentWriter } from '../archive/archiveWriter';
 import type { RunningTask } from '../runningTasks';
 import type { DumpCommand } from './commands';
 
-/** Seconds without any output after which a command counts as stuck. */
+/** Seconds with almost no output after which a command counts as stuck. */
 const IDLE = 600;
 
 /**

@@ -1,6 +1,7 @@
-import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import * as z from 'zod';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
+import { Pace } from '../../shared/pace';
 
 const eventSchema = z.looseObject({
   Type: z.string(),
@@ -17,8 +18,10 @@ export type EngineEvent =
   | { kind: 'started' | 'resumed'; container: string; name: string }
   | { kind: 'broken'; reason: string };
 
-/** Seconds until an engine has to say that it will tell its events. */
+/** Seconds until an engine has to say that it will tell its events, and to finish an event. */
 const ANSWER = 10;
+/** Characters of an event, which contains the labels of its container. */
+const LONGEST_EVENT = 4 << 20;
 
 type Listener = (event: EngineEvent) => void;
 
@@ -58,11 +61,10 @@ export class EngineEvents {
     this.#over.abort();
   }
 
-  async #read(body: NodeJS.ReadableStream): Promise<void> {
+  async #read(body: Readable): Promise<void> {
     let reason = 'the engine ended them';
-    body.on('error', (error: Error) => (reason = error.message));
     try {
-      for await (const line of createInterface({ input: body })) {
+      for await (const line of linesOf(body)) {
         const event = line.trim() === '' ? undefined : eventOf(eventSchema.parse(JSON.parse(line)));
         if (event !== undefined) this.#tell(event);
       }
@@ -75,6 +77,32 @@ export class EngineEvents {
 
   #tell(event: EngineEvent): void {
     for (const listener of this.#listeners) listener(event);
+  }
+}
+
+/** Any time may pass between two lines, but not within a line. */
+async function* linesOf(body: Readable): AsyncGenerator<string> {
+  let rest = '';
+  const pace = new Pace(ANSWER * 1000);
+  const timer = setInterval(() => {
+    if (rest === '' || !pace.hasStalled()) return;
+    body.destroy(new Error(`an event was not complete after ${ANSWER} seconds`));
+  }, pace.every).unref();
+  try {
+    for await (const text of body.setEncoding('utf8') as AsyncIterable<string>) {
+      for (const [at, part] of text.split('\n').entries()) {
+        if (at > 0) {
+          yield rest;
+          rest = '';
+          pace.restart();
+        }
+        rest += part;
+        if (rest.length > LONGEST_EVENT)
+          throw new Error(`an event is larger than ${LONGEST_EVENT >> 20} MiB`);
+      }
+    }
+  } finally {
+    clearInterval(timer);
   }
 }
 

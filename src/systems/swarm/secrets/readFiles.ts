@@ -4,7 +4,8 @@ import type { RunContext } from '../../../core/ports';
 import type { RunHelpers } from '../../shared/docker/cluster/helperContainers';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import type { Definition } from '../archive/layout';
-import { onlyFile, secretFiles } from '../containers/mountedFiles';
+import { onlyFile } from '../../shared/docker/engine/onlyFile';
+import { secretFiles } from '../containers/mountedFiles';
 import { MAX_SECRET_BYTES, type SecretValues } from './readMounted';
 
 /**

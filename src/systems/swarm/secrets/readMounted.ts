@@ -5,6 +5,7 @@ import { runInContainer } from '../../shared/docker/engine/exec';
 import { objectAt, textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import type { RunningTask } from '../runningTasks';
+import { withTimeLimit } from '../../shared/timeLimit';
 
 /** Bytes that a secret may have (swarmkit api/validation/secrets.go). */
 export const MAX_SECRET_BYTES = 512_000;
@@ -84,7 +85,7 @@ async function readFrom(
 ): Promise<Buffer | string> {
   let reason = '';
   for (const reader of READERS) {
-    const limited = AbortSignal.any([signal, AbortSignal.timeout(PATIENCE * 1000)]);
+    const limited = withTimeLimit(signal, PATIENCE * 1000);
     try {
       const running = await runInContainer(engine, container, {
         command: [...reader, path],

@@ -54,6 +54,15 @@ describe('Upsun: the log of an activity', () => {
     assert.equal(reader.isFull(), true);
   });
 
+  it('counts a line without an ID once, however often it is read', () => {
+    const reader = new LogReader();
+    for (let i = 0; i < 300; i++) {
+      reader.again();
+      reader.push(line(undefined, 'x'.repeat(1 << 16)));
+    }
+    assert.equal(reader.isFull(), false);
+  });
+
   it('is not disturbed by what is no log', () => {
     const reader = new LogReader();
     assert.deepEqual(reader.push('<html>\n\n[1,2]\n"text"\n{"data":7}\n{"_id":1}\n'), []);

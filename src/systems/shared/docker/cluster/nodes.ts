@@ -7,6 +7,7 @@ import { listText } from '../../../../text/figures';
 import { parseHost } from '../engine/host';
 import type { NodeEngine, ReachedEngines } from './engines';
 import type { SwarmNode } from './wire';
+import { withTimeLimit } from '../../timeLimit';
 
 /**
  * A name for each node, by id: its host name. Nodes may share one, e.g. a machine that left and joined again; the one
@@ -197,7 +198,7 @@ export async function addressOf(
 /** A system's look-up can't be ended, only be waited for no longer; without an answer it is only no proposal. */
 async function inTime(found: Promise<string>, signal: AbortSignal): Promise<string | undefined> {
   signal.throwIfAborted();
-  const over = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)]);
+  const over = withTimeLimit(signal, LOOKUP_TIMEOUT_MS);
   const ended = once(over, 'abort').then(() => undefined);
   const answer = await Promise.race([found.catch(() => undefined), ended]);
   signal.throwIfAborted();

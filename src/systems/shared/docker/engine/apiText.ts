@@ -49,8 +49,8 @@ export function isOlder(a: string, b: string): boolean {
   return majorA < majorB || (majorA === majorB && minorA < minorB);
 }
 
-// Nothing below 2^53 has more digits.
-const LONG_NUMBER = /\d{16}/;
+// Nothing below 2^53 has more digits. One ID in a hundred has as many in a row, and is no number.
+const LONG_NUMBER = /(?<![\w"])\d{16}\d*(?![\w"])/;
 
 /**
  * Parses JSON. An integer that a number can't hold exactly comes as a bigint.

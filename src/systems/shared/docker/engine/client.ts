@@ -3,7 +3,6 @@ import type * as z from 'zod';
 import { isClusterBackupError, throwIfCancelled } from '../../../../core/errors';
 import type { Occasion } from '../../httpErrors';
 import { Pace } from '../../pace';
-import { readAnswer } from '../../smallAnswer';
 import { BlockAnswer } from './blockAnswer';
 import { AnswerBody, AnswerWait, type Answer } from './transfers';
 import { AttachedStream, upgrade } from './attach';
@@ -14,6 +13,7 @@ import { hostText } from './host';
 import { EngineLink } from './link';
 import { dial, newModem } from './link';
 import type { Modem } from './link';
+import { responseText } from './responseText';
 import type { EngineTarget, Environment } from './target';
 import { upload } from './upload';
 import { flat, engineWords, isOlder, withQuery } from './apiText';
@@ -184,12 +184,12 @@ class EngineClient implements DockerEngine {
     path: string,
     message: Answer,
     stop: () => void,
-    { method = 'GET', purpose, signal, idle: given }: EngineRequest,
+    { method = 'GET', purpose, signal, idle: given, leastBytes = 0 }: EngineRequest,
   ): Promise<EngineReply> {
     const idle = given === undefined ? this.target.timeouts.idle : given * 1000;
     const body = new AnswerBody(message, {
       // What is asked with a limit of its own may tell little for a long time, as a command does.
-      pace: given === undefined ? new Pace(idle) : new Pace(idle, 0),
+      pace: given === undefined ? new Pace(idle) : new Pace(idle, leastBytes / given),
       broken: (cause, received) => engineFailure(cause, this.#occasion(signal, received), purpose),
       silent: (received) =>
         dockerErrors.stalled({
@@ -303,15 +303,7 @@ class EngineClient implements DockerEngine {
     { purpose, timeout }: Pick<EngineRequest, 'purpose' | 'timeout'>,
   ): Promise<string> {
     const time = timeout === undefined ? this.target.timeouts.headers : timeout * 1000;
-    return readAnswer(body, {
-      size,
-      time,
-      tooLarge: () => this.#badAnswer(`more than ${size / 1024} KiB`, purpose, undefined),
-      tooSlow: () =>
-        dockerErrors.timeout({
-          message: `${this.#name} started to respond, but did not finish within ${time / 1000} seconds. Cluster Backup was trying to ${purpose}.`,
-        }),
-    });
+    return responseText(body, { where: this.where, purpose, size, time });
   }
 
   #badAnswer(what: string, purpose: string, cause: unknown) {

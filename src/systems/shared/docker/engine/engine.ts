@@ -17,6 +17,8 @@ export interface EngineRequest {
   timeout?: number;
   /** Seconds of silence in the middle of an answer; the entry's when left out. `Infinity`: no limit. */
   idle?: number;
+  /** Bytes that have to arrive within a given `idle`; any byte when left out. */
+  leastBytes?: number;
 }
 
 export interface EngineReply {

@@ -7,6 +7,8 @@ import type { DockerEngine, EngineRequest } from './engine';
 const WORDS = 2000;
 /** Milliseconds for asking how a command ended. */
 const MUST = 30_000;
+/** Less output (bytes) counts as none. */
+const PROGRESS = 1024;
 
 const createdSchema = z.looseObject({ Id: z.string() });
 const endSchema = z.looseObject({ Running: z.boolean(), ExitCode: z.number().nullish() });
@@ -19,7 +21,7 @@ export interface ContainerCommand {
   /** For messages: "read a secret". */
   purpose: string;
   signal: AbortSignal;
-  /** Seconds without output after which it counts as stuck. `Infinity`: no limit. */
+  /** Seconds with almost no output after which it counts as stuck. `Infinity`: no limit. */
   idle?: number;
   /** Standard input; none when left out. */
   input?: Readable;
@@ -61,7 +63,14 @@ export async function runInContainer(
   );
   const path = `/exec/${Id}/start`;
   const options = { Detach: false, Tty: false };
-  const request: EngineRequest = { method: 'POST', body: options, purpose, signal, idle };
+  const request: EngineRequest = {
+    method: 'POST',
+    body: options,
+    purpose,
+    signal,
+    idle,
+    leastBytes: PROGRESS,
+  };
   const body =
     input === undefined
       ? (await engine.stream(path, request)).body

@@ -1,9 +1,9 @@
 import { createPrivateKey, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
-import { extract, pack } from 'tar-stream';
+import { pack } from 'tar-stream';
 import * as z from 'zod';
 import type { DockerEngine } from '../engine/engine';
+import { onlyFile } from '../engine/onlyFile';
 import { recoveryErrors } from './run';
 
 /** A key file has a few hundred bytes. */
@@ -82,7 +82,9 @@ export async function withKeyFile<T>(
           purpose: 'read its key',
           signal,
         });
-        return firstFile(reply.body);
+        const file = await onlyFile(reply.body, MAX_BYTES);
+        if (file === undefined) throw new Error('The engine gave no file of a sensible size.');
+        return file.bytes.toString('utf8');
       },
       async replace(now, former) {
         for (const [name, content] of [
@@ -130,22 +132,6 @@ function tarOf(name: string, content: string): Readable {
   tar.entry({ name, mode: 0o600, uid: 0, gid: 0, mtime: new Date() }, content);
   tar.finalize();
   return Readable.from(tar);
-}
-
-async function firstFile(stream: Readable): Promise<string> {
-  const entries = extract();
-  stream.on('error', (error) => entries.destroy(error)).pipe(entries);
-  try {
-    for await (const entry of entries) {
-      if (entry.header.type === 'file' && entry.header.size <= MAX_BYTES) {
-        return (await buffer(entry)).toString('utf8');
-      }
-      break;
-    }
-    throw new Error('The engine gave no file of a sensible size.');
-  } finally {
-    stream.destroy();
-  }
 }
 
 /*

@@ -1,0 +1,51 @@
+import type { Readable } from 'node:stream';
+import { extract, type Header } from 'tar-stream';
+import { isClusterBackupError } from '../../../../core/errors';
+import { dockerErrors } from './errors';
+
+/** Bytes besides the file's content: its headers, and what is read ahead. */
+const OVERHEAD = 8 << 20;
+
+interface SmallFile {
+  header: { Mode: number; UID: number; GID: number };
+  bytes: Buffer;
+}
+
+/**
+ * The file that an engine's tar begins with; undefined where it is none, or too large.
+ *
+ * @param most bytes that it may have; 0 reads no content
+ * @throws `docker.badAnswer`, what the body fails with
+ */
+export async function onlyFile(body: Readable, most: number): Promise<SmallFile | undefined> {
+  const tar = extract();
+  let received = 0;
+  body.on('error', (error) => tar.destroy(error));
+  body.pipe(tar);
+  // Any number of extended headers can come before the first entry.
+  body.on('data', (chunk: Buffer) => {
+    received += chunk.length;
+    if (received > most + OVERHEAD) tar.destroy(new Error('its headers are too large'));
+  });
+  try {
+    for await (const entry of tar) {
+      const { type, size, mode, uid, gid }: Header = entry.header;
+      if (type !== 'file' || (most > 0 && size > most)) return undefined;
+      const header = { Mode: mode & 0o7777, UID: uid, GID: gid };
+      if (most === 0) return { header, bytes: Buffer.alloc(0) };
+      const bytes = Buffer.alloc(size);
+      let filled = 0;
+      for await (const chunk of entry as AsyncIterable<Buffer>) filled += chunk.copy(bytes, filled);
+      if (filled < size) throw new Error('it ends early');
+      return { header, bytes };
+    }
+    return undefined;
+  } catch (cause) {
+    if (isClusterBackupError(cause) || !(cause instanceof Error)) throw cause;
+    const message = `The engine returned a file in a tar that can't be read (${cause.message}).`;
+    throw dockerErrors.badAnswer({ message, cause });
+  } finally {
+    body.unpipe(tar);
+    body.destroy();
+  }
+}

@@ -1,0 +1,38 @@
+import type { Readable } from 'node:stream';
+import { readAnswer } from '../../smallAnswer';
+import { dockerErrors } from './errors';
+
+interface TextRequest {
+  /** The engine, for messages. */
+  where: string;
+  /** For messages: "list its services". */
+  purpose: string;
+  /** Bytes. */
+  size: number;
+  /** Milliseconds for a response of a few bytes. `Infinity`: no limit. */
+  time: number;
+}
+
+/**
+ * Reads a complete response of an engine.
+ *
+ * @throws `docker.badAnswer` if it is too large, `docker.timeout`, what the body fails with
+ */
+export function responseText(
+  body: Readable,
+  { where, purpose, size, time }: TextRequest,
+): Promise<string> {
+  const wanted = `Cluster Backup was trying to ${purpose}.`;
+  return readAnswer(body, {
+    size,
+    time,
+    tooLarge: () =>
+      dockerErrors.badAnswer({
+        message: `The server at ${where} returned more than ${size / 1024} KiB. ${wanted}`,
+      }),
+    tooSlow: () =>
+      dockerErrors.timeout({
+        message: `Docker at ${where} started to respond, but did not finish within ${time / 1000} seconds. ${wanted}`,
+      }),
+  });
+}
