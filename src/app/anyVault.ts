@@ -3,7 +3,7 @@ import { copyFolders } from '../core/copyNames';
 import { toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
 import type { Backup } from '../core/model';
-import { isRemote, placeText } from '../core/copyAddress';
+import { isRemote, joinAddress, placeText } from '../core/copyAddress';
 import type { CopyStore, Log, Vault } from '../core/ports';
 import { copyVault, listCopies } from '../vault/copies/copyVault';
 import { openCopies } from '../vault/copies/openCopies';
@@ -11,6 +11,7 @@ import { openFolderVault } from '../vault/folderVault';
 import { openKnownVaults } from './state/knownVaults';
 import { userFolders } from './userFolders';
 import { vaultOptions } from './vaultOptions';
+import { readContents, withLimits } from '../vault/copies/limits';
 
 /** A place that holds copies, as this user opens it. */
 export function openPlace(to: string): Promise<CopyStore> {
@@ -47,13 +48,21 @@ export async function findCopy(backup: Backup, log: Log): Promise<FoundCopy | un
   for (const { at } of copies) {
     try {
       const store = await openPlace(at);
-      const listed = await listCopies(store, { address: at, folders, file, signal });
+      const listed = await listCopies(withLimits(store, placeText(at)), {
+        address: at,
+        folders,
+        file,
+        signal,
+      });
       const found =
         listed.copies.find(({ backup: copy }) => {
           const { id: its, sha256: sums } = copy.manifest;
           return its === id && sums.stored === sha256.stored && !isLost(copy);
         }) ?? listed.unreadable.find((copy) => copy.bytes === bytes);
-      if (found !== undefined) return { at, open: () => store.read(found.name, signal) };
+      if (found !== undefined) {
+        const { name } = found;
+        return { at, open: () => readContents(store, { name, bytes }, joinAddress(at, name)) };
+      }
       store.close();
       log.warn(`The copy of ${file} at ${placeText(at)} no longer exists, or is damaged.`);
     } catch (error) {
@@ -77,7 +86,7 @@ export async function copyAt(
   backup: Backup | undefined,
   signal: AbortSignal,
 ): Promise<'present' | 'missing' | ErrorInfo> {
-  const store = await openPlace(to);
+  const store = withLimits(await openPlace(to), placeText(to));
   try {
     if (backup === undefined) {
       await store.list(cluster, signal);

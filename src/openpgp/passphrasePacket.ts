@@ -11,6 +11,7 @@ import {
 import { Tag, writePacket } from './packets';
 import type { SessionKey } from './protectedData';
 import { countOf, deriveKey, readS2k, SHA256, unknownHash } from './s2k';
+import { openpgpErrors } from './errors';
 
 /*
  * The packet that opens a session key with a passphrase, version 4 (RFC 4880 section 5.3). Our own, as openpgp.js lays
@@ -19,6 +20,7 @@ import { countOf, deriveKey, readS2k, SHA256, unknownHash } from './s2k';
 
 const VERSION = 4;
 const ITERATED = 3;
+const ARGON2 = 4;
 
 /**
  * @param sessionKey of AES-256
@@ -64,6 +66,7 @@ export async function byPassphrase(
 async function byAuthenticated(body: Buffer, passphrase: string): Promise<SessionKey | undefined> {
   const cipher = body.readUInt8(body[0] === 5 ? 1 : 2);
   if (!isAes(cipher)) throw unreadableCipher(cipher);
+  assertAffordable(body.subarray(body[0] === 5 ? 3 : 5));
   const { SymEncryptedSessionKeyPacket } = await import('openpgp');
   // Its types hide what it holds.
   const packet = new SymEncryptedSessionKeyPacket() as unknown as {
@@ -82,4 +85,14 @@ async function byAuthenticated(body: Buffer, passphrase: string): Promise<Sessio
     return undefined;
   }
   return { cipher, data: packet.sessionKey };
+}
+
+/** A file chooses the cost of Argon2. RFC 9580 section 3.7.1.4 recommends one pass over 2 GiB at most. */
+function assertAffordable(s2k: Buffer): void {
+  const [passes = 0, , exponent = 0] = s2k.subarray(17);
+  const gibibytes = 2 ** (exponent - 20);
+  if (s2k[0] !== ARGON2 || (gibibytes <= 2 && passes * gibibytes <= 16)) return;
+  throw openpgpErrors.unsupported({
+    message: `The passphrase of the backup is hashed with ${passes} passes over ${gibibytes} GiB of memory. The limit is 8 passes over 2 GiB.`,
+  });
 }

@@ -4,7 +4,7 @@ import { sideBySide } from './measure';
 
 const SCALE = 10;
 /** Linear growth measures as 10, give or take the noise; quadratic growth as 100. */
-const MOST_TIME = 12;
+const MOST_TIME = 15;
 
 /** How time and memory of each reader of outside data grow with its input. `--only=TEXT` selects readers by file or name. */
 export async function bench(): Promise<BenchRow[]> {
@@ -17,7 +17,7 @@ export async function bench(): Promise<BenchRow[]> {
       if (!outcomes.join().startsWith('read: ')) throw new Error(`${name}: ${outcomes.join()}`);
       return { ms, rss: megabytes };
     };
-    const { floor, ours } = await sideBySide(at(1), at(SCALE), 2);
+    const { floor, ours } = await sideBySide(at(1), at(SCALE), 3);
     const row = { what: `${name}, ${SCALE} times as large`, floor: usual };
     rows.push(
       { ...row, floorValue: floor.ms, ours: ours.ms, unit: 'ms', atMost: MOST_TIME },

@@ -5,7 +5,7 @@ import type { ClusterBackupError } from '../errors';
 export const contentsErrors = errorTable('contents', {
   /** Nothing has that path. */
   notThere: { category: 'usage', next: 'List the folder above it, and choose one of its entries.' },
-  /** A file of a volume is larger than what can be printed. */
+  /** A file of a volume, or a record of a snapshot, is too large to be shown. */
   tooLarge: {
     category: 'refused',
     next: 'Extract it by hand. The documentation of the archive format explains how.',

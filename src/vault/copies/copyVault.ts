@@ -23,6 +23,8 @@ import { readContents, withLimits } from './limits';
 const AT_ONCE = 8;
 /** The largest manifest there is, and some room. */
 const MOST_BYTES = 4 << 20;
+/** Bytes of all manifests of a listing: some 200,000 copies. */
+const MOST_IN_ALL = 256 << 20;
 /** Without a connection, nothing is known of any copy. */
 const WITHOUT_CONNECTION = ['copies.unreachable', 'core.cancelled'];
 const NEXT =
@@ -55,6 +57,12 @@ export async function listCopies(
   const copies: Copied[] = [];
   const unreadable: UnreadableCopy[] = [];
   const manifests = files.filter(({ name }) => name.endsWith(only + MANIFEST));
+  if (manifests.reduce((sum, { bytes }) => sum + Math.min(bytes, MOST_BYTES), 0) > MOST_IN_ALL) {
+    throw vaultErrors.notReadable({
+      message: `The manifests at ${placeText(address)} have more than 256 MiB together.`,
+      next: 'Add the folder of one cluster to the address, or delete old copies.',
+    });
+  }
   await mapLimited(manifests, AT_ONCE, async (file) => {
     const name = file.name.slice(0, -MANIFEST.length);
     const bytes = sizes.get(name);

@@ -12,6 +12,7 @@ import { consulRecord, isShown, scopeOf } from './records';
 import type { RecordFields } from './recordValue';
 import { recordValue } from './recordValue';
 import { KeyThing, RecordThing } from './things';
+import { contentsErrors } from '../../../core/contents/errors';
 
 const FOLDER = 'kv/';
 /** Bytes that stand in a path as they are, nearly all there are in keys. */
@@ -19,6 +20,8 @@ const PLAIN = new Uint8Array(256).fill(1, 0x20, 0x7f);
 PLAIN[0x25] = 0;
 /** What the header of a state.bin has, and more. */
 const HEADER_BYTES = 64;
+/** A record is read into memory. By default, Consul accepts values of 512 KiB. */
+const MOST_RECORD_BYTES = 64 << 20;
 
 /** Reads a Consul snapshot so that one can look inside. While it is checked, its records go to the scratch. */
 export class ConsulContentsReader implements ContentsReader {
@@ -110,6 +113,12 @@ class Records implements RecordSink {
   }
 
   record(type: number, size: number): void {
+    if (size > MOST_RECORD_BYTES) {
+      throw contentsErrors.tooLarge({
+        message: "A record of this snapshot has more than 64 MiB, so its contents can't be shown.",
+        next: 'You can still verify and restore the whole snapshot.',
+      });
+    }
     // What the first one is told to have is the header as well.
     const offset = this.end === 0 ? this.header(size) : this.end;
     this.end += size;
