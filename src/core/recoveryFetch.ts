@@ -55,6 +55,8 @@ export function fetchSteps({ name, vault, encryption, copies }: Place, known: Kn
 const OTHERS =
   'To use another backup, show all of them with `ls "$from"` or `rclone lsf "$from"`, and repeat the last command with `name=FILE`. The names of incomplete backups say so: `.part`, `.incomplete`, `.safety`.';
 
+const DAMAGED = `If gpg fails with the right passphrase or key, the file is damaged. Delete \`${PLAIN}\`, then get the backup from another location, or get an older one.`;
+
 function decryptSteps(encryption: EncryptionConfig, file: string): HandStep[] {
   const key =
     encryption !== 'none' && 'privateKeyFile' in encryption ? encryption.privateKeyFile : undefined;
@@ -62,7 +64,11 @@ function decryptSteps(encryption: EncryptionConfig, file: string): HandStep[] {
     ...(key === undefined
       ? []
       : [{ title: 'Import the private key', commands: `gpg --import ${shellWord(key)}` }]),
-    { title: 'Decrypt the backup', commands: `gpg --output ${PLAIN} --decrypt ${file}` },
+    {
+      title: 'Decrypt the backup',
+      commands: `gpg --output ${PLAIN} --decrypt ${file}`,
+      note: DAMAGED,
+    },
   ];
 }
 
@@ -145,18 +151,23 @@ function defined(
   ];
 }
 
-/** Sets `name` to that of the newest complete backup. */
+/** Lists the complete backups that exist when it runs, and sets `name` to the newest one. */
 function chosen({ list }: Source, { newest, backups, ending }: Known, isCopy: boolean): string[] {
   const own = new RegExp(`-[0-9a-z]{6}${ending.replaceAll('.', '\\.')}(\\.gpg)?$`);
-  const latest = backups
-    .map(({ manifest }) => manifest.file)
-    .filter((file) => own.test(file))
-    .sort()
-    .at(-1);
-  // Earlier versions did not mark partial backups, and files that were added by hand have any name.
-  if (newest !== undefined && newest.manifest.file !== latest) {
+  // Files that were added by hand have any name.
+  if (newest !== undefined && !own.test(newest.manifest.file)) {
     const { manifest } = newest;
     return [`name=${shellWord(isCopy ? copyName(manifest) : manifest.file)}`];
   }
-  return [`name=$(${list} | grep -E -- '${own.source}' | sort | tail -n 1) && echo "$name"`];
+  // Names don't show damage, and earlier versions did not mark partial backups.
+  const unfit = backups
+    .map(({ manifest }) => manifest.file)
+    .filter((file) => newest !== undefined && own.test(file) && file > newest.manifest.file)
+    .map((file) => ` -e ${shellWord(file)}`);
+  const without = unfit.length === 0 ? '' : ` | grep -vxF${unfit.join('')}`;
+  return [
+    `names=$(${list} | grep -E -- '${own.source}'${without} | sort)`,
+    'echo "${names:?no complete backup here, try another location}"',
+    'name=$(echo "$names" | tail -n 1) && echo "Using $name"',
+  ];
 }

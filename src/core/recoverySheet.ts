@@ -25,6 +25,15 @@ export interface SheetCluster {
   unread?: string | undefined;
   /** Gets a backup and restores it without us; empty where the platform keeps them. */
   steps: readonly HandStep[];
+  /** The newest rehearsal, or why there is none. */
+  rehearsal?: string;
+  /** What depends on the process that prints the sheet. */
+  printer?: {
+    /** Where it looks for addresses and remotes. */
+    environment: string;
+    /** The steps without what it has found there. */
+    steps: readonly HandStep[];
+  };
   /** Only where somebody asked for it. */
   passphrase?: string | undefined;
 }
@@ -59,17 +68,60 @@ export function sheetCluster(
   const newest = isRead ? backups.find(isComplete) : undefined;
   const copies = policy?.copies?.map(({ to }) => to) ?? [];
   const version = newest?.manifest.system.version;
-  const restore = definition?.byHand?.({ plain: PLAIN, connection, env, version }) ?? [];
   const place = { name, vault, encryption, copies };
   const ending = definition?.format?.ending ?? '';
-  const known = { newest, backups: isRead ? backups : [], remotes, ending };
+  const known = { newest, backups: isRead ? backups : [], ending };
+  const stepsWith = (found: Pick<SheetFacts, 'env' | 'remotes'>): HandStep[] => {
+    const restore = definition?.byHand?.({ plain: PLAIN, connection, env: found.env, version });
+    if (restore === undefined) return [];
+    return [...fetchSteps(place, { ...known, remotes: found.remotes }), ...restore];
+  };
   return {
     ...{ ...place, newest, passphrase },
     unread: isRead ? undefined : backups,
     system: definition?.title ?? system,
     address: definition?.secretBinding(connection) ?? '',
-    steps: restore.length === 0 ? [] : [...fetchSteps(place, known), ...restore],
+    steps: stepsWith({ env, remotes }),
+    rehearsal: rehearsalText(definition, backups),
+    printer: {
+      environment: environmentText({ env, remotes }),
+      steps: stepsWith({ env: {}, remotes: new Map() }),
+    },
   };
+}
+
+/** Variables that decide which addresses and remotes a process finds. None is a secret. */
+const LOCATING =
+  /^(HOME|USERPROFILE|APPDATA|XDG_CONFIG_HOME|RCLONE_CONFIG|CONSUL_HTTP_ADDR|DOCKER_HOST|AWS_\w*(PROFILE|REGION|ENDPOINT|CONFIG_FILE|CREDENTIALS_FILE)\w*)$/;
+
+function environmentText({ env, remotes }: Pick<SheetFacts, 'env' | 'remotes'>): string {
+  const names = Object.keys(env).filter((name) => LOCATING.test(name) && (env[name] ?? '') !== '');
+  // A process may have no rclone, or no password for its configuration.
+  const hasRclone = [...remotes.values()].some((settings) => 'type' in settings);
+  return JSON.stringify([hasRclone, names.sort().map((name) => [name, env[name]])]);
+}
+
+function rehearsalText(
+  definition: SystemDefinition | undefined,
+  backups: SheetFacts['backups'],
+): string {
+  if (definition?.capabilities.hosted?.rehearse === true) {
+    return 'not known, because rehearsals run on the platform';
+  }
+  if (definition !== undefined && definition.scratch === undefined) {
+    return `restores of ${definition.title} can't be rehearsed here. ${definition.unrehearsed ?? ''}`.trim();
+  }
+  if (typeof backups === 'string') return "not known, because the vault can't be read";
+  const [last] = backups
+    .flatMap(({ manifest }) => manifest.drill ?? [])
+    .sort((one, other) => Date.parse(other.at) - Date.parse(one.at));
+  if (last === undefined) return 'none of these backups has been rehearsed';
+  const took = last.seconds === undefined ? '' : `, took ${Math.ceil(last.seconds)} s`;
+  return `${last.result === 'ok' ? 'succeeded' : '**failed**'} on ${timeText(last.at)}${took}`;
+}
+
+function timeText(time: string): string {
+  return `${time.slice(0, 16).replace('T', ' ')} UTC`;
 }
 
 /**
@@ -95,13 +147,19 @@ export function recoverySheet(
       : [
           `**Missing on this page: ${missing.map(markdownCode).join(', ')}.** Fix the configuration, then print the page again.`,
         ]),
-    'Run the commands in bash, from top to bottom. They need gpg, rclone, and the tool of the cluster (consul or docker). If a command fails, stop and read what it says.',
+    'Run the commands in bash, from top to bottom. They need gpg, tar, rclone, and the tool of the cluster (consul or docker). If a command fails, stop and read what it says.',
+    'This page does not contain the keys, certificates and Docker contexts that the commands name. Keep a copy of them on another machine.',
   ];
   return `${[...head, ...clusters.map(clusterText)].join('\n\n')}\n`;
 }
 
 /** What changes when the page has to be printed again: all but what each new backup changes. */
-export function sheetEssence({ newest: _, unread: _unread, ...cluster }: SheetCluster): string {
+export function sheetEssence({
+  newest: _,
+  unread: _unread,
+  rehearsal: _rehearsal,
+  ...cluster
+}: SheetCluster): string {
   return clusterText({ ...cluster, passphrase: undefined });
 }
 
@@ -114,11 +172,14 @@ function clusterText(cluster: SheetCluster): string {
     ['Encryption', keyText(cluster)],
     ...newestFacts(cluster),
   ];
+  if (cluster.rehearsal !== undefined) facts.push(['Last rehearsal', cluster.rehearsal]);
   const lines = [`## ${name}`, facts.map(([title, text]) => `- ${title}: ${text}`).join('\n')];
   // Exactly as it is, blanks included.
   if (passphrase !== undefined) lines.push(`Passphrase:\n\n${markdownBlock(passphrase)}`);
   if (steps.length === 0) {
-    lines.push('These backups are stored on the platform. Restore them there.');
+    lines.push(
+      "These backups are stored on the platform. Restore them there. This page has no commands for that, and the vault and its copies can't restore this cluster.",
+    );
   }
   for (const { title, commands, note } of steps) {
     lines.push(`${title}:`, markdownBlock(commands, 'sh'), ...(note === undefined ? [] : [note]));
@@ -132,16 +193,14 @@ function newestFacts({ newest, unread, steps }: SheetCluster): [string, string][
     const why = unread === undefined ? 'there was none' : `not known: ${markdownCode(unread)}`;
     return [['Newest complete backup when this page was printed', why]];
   }
-  const { file, created, readLive, drill } = newest.manifest;
+  const { file, created, readLive } = newest.manifest;
   const facts: [string, string][] = [
     [
       'Newest complete backup when this page was printed',
-      `${markdownCode(file)}, ${created.slice(0, 16).replace('T', ' ')} UTC`,
+      `${markdownCode(file)}, ${timeText(created)}`,
     ],
   ];
   if (readLive !== undefined) facts.push(['Consistency', readLiveText(readLive.map(markdownCode))]);
-  if (drill?.seconds !== undefined)
-    facts.push(['Restore time', `${Math.ceil(drill.seconds)} s in the last rehearsal`]);
   return facts;
 }
 

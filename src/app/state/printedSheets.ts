@@ -9,13 +9,27 @@ import { readText } from '../../vault/smallFile';
 const schema = z.object({
   version: z.literal(1),
   /** By the folder of a cluster's backups. */
-  clusters: z.record(z.string(), z.object({ printed: z.string(), sum: z.string() })),
+  clusters: z.record(
+    z.string(),
+    z.object({
+      printed: z.string(),
+      sum: z.string(),
+      /** Sums of the environment that printed it, and of what it says in any environment. */
+      environment: z.string().optional(),
+      common: z.string().optional(),
+    }),
+  ),
 });
 type Printed = z.infer<typeof schema>;
 
 const keyOf = ({ vault, name }: SheetCluster): string => `${vault}/${name}`;
-const sumOf = (cluster: SheetCluster): string =>
-  createHash('sha256').update(sheetEssence(cluster)).digest('hex').slice(0, 32);
+const sumOf = (text: string): string =>
+  createHash('sha256').update(text).digest('hex').slice(0, 32);
+const sumsOf = (cluster: SheetCluster) => ({
+  sum: sumOf(sheetEssence(cluster)),
+  environment: sumOf(cluster.printer?.environment ?? ''),
+  common: sumOf(sheetEssence({ ...cluster, steps: cluster.printer?.steps ?? cluster.steps })),
+});
 
 async function read(file: string): Promise<Printed['clusters']> {
   try {
@@ -34,7 +48,7 @@ export async function rememberSheet(
 ): Promise<void> {
   const file = join(state, 'sheets.json');
   const printed = now.toISOString();
-  const added = clusters.map((one) => [keyOf(one), { printed, sum: sumOf(one) }]);
+  const added = clusters.map((one) => [keyOf(one), { printed, ...sumsOf(one) }]);
   const all = { ...(await read(file)), ...(Object.fromEntries(added) as Printed['clusters']) };
   try {
     await mkdir(state, { recursive: true, mode: 0o700 });
@@ -52,5 +66,10 @@ export async function printedSheet(
   cluster: SheetCluster,
 ): Promise<{ printed: string; isCurrent: boolean } | undefined> {
   const known = (await read(join(state, 'sheets.json')))[keyOf(cluster)];
-  return known && { printed: known.printed, isCurrent: known.sum === sumOf(cluster) };
+  if (known === undefined) return undefined;
+  const { sum, environment, common } = sumsOf(cluster);
+  // In another environment, other addresses and remotes don't mean that those on the page have changed.
+  const isCurrent =
+    known.sum === sum || (known.environment !== environment && known.common === common);
+  return { printed: known.printed, isCurrent };
 }

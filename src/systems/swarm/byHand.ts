@@ -7,7 +7,7 @@ export function swarmByHand({ plain, connection, env }: HandRestore): HandStep[]
   return [
     {
       title: 'Unpack it',
-      commands: `mkdir parts\ntar -xf ${plain} -C parts`,
+      commands: `mkdir -p parts/volumes\ntar -xf ${plain} -C parts`,
     },
     {
       title: 'Make the engine a manager, if it is in no swarm',

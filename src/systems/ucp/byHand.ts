@@ -10,6 +10,7 @@ export function ucpByHand({ plain, version = 'VERSION' }: HandRestore): HandStep
       title: 'Restore it on a manager without UCP or MKE',
       commands: `docker --host unix:///var/run/docker.sock container run --rm -i --name ucp --log-driver none \\
   -v /var/run/docker.sock:/var/run/docker.sock ${image} restore < ${plain}`,
+      note: 'Run this on the manager itself: it restores to the engine of the machine that it runs on. It does not restore the services and volumes of the swarm.',
     },
   ];
 }

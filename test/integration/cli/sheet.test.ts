@@ -1,16 +1,19 @@
 import assert from 'node:assert/strict';
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { readFile, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
-import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
-import { temporaryFolder } from '../../../src/sandbox/parts/folders';
-import { ensureGpg } from '../../../src/sandbox/parts/gpg';
+import { startEngine, type RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
+import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { silent } from '../../../src/sandbox/parts/log';
-import { run } from '../../../src/sandbox/parts/processes';
 import { startS3 } from '../../../src/sandbox/parts/s3Server';
 import { startSshServer } from '../../../src/sandbox/parts/sshServer';
 import { waitFor } from '../../../src/sandbox/parts/wait';
+import { shellWord } from '../../../src/text/escape';
+import { isUcpInstalled, removeUcp } from '../../standins/ucp/image';
+import { onBareMachine, type BareMachine } from '../../support/bareMachine';
+import { volumeSums } from '../../support/ucp/restoreSite';
+import { UcpSite } from '../ucp/site';
 import { shapes } from './shapes';
 import { Workplace } from './support';
 
@@ -27,59 +30,88 @@ function stepsOf(sheet: string): Step[] {
   return steps.map(([, title = '', commands = '']) => ({ title, commands }));
 }
 
-/** A machine on which nothing is set up: a home of its own, and the programs of Debian. */
-async function bareMachine(folder: string, programs: readonly string[]) {
-  const gpg = await ensureGpg();
-  const keys = join(folder, 'gnupg');
-  await mkdir(keys, { recursive: true, mode: 0o700 });
-  await writeFile(join(keys, 'passphrase'), PASSPHRASE);
-  // Stands for the person who types the passphrase.
-  const typed = `batch\npinentry-mode loopback\npassphrase-file ${join(keys, 'passphrase')}\n`;
-  await writeFile(join(keys, 'gpg.conf'), typed);
-  const PATH = [...programs, dirname(gpg), '/usr/bin', '/bin'].join(':');
-  const env = { PATH, HOME: folder, GNUPGHOME: keys };
-  return {
-    /** Runs steps exactly as they are printed, in one shell. */
-    type: (steps: readonly Step[], more: Record<string, string> = {}) =>
-      run('bash', ['-e', '-o', 'pipefail', '-c', steps.map((one) => one.commands).join('\n')], {
-        cwd: folder,
-        env: { ...env, ...more },
-      }),
-    leave: () => run('gpgconf', ['--kill', 'all'], { env }).catch(() => undefined),
-  };
-}
+const SOURCES = ['vault', 'folder', 'SFTP', 'bucket'] as const;
+const encryption = { passphrase: { secret: 'key' } };
+const portOf = (address: string) => Number(/:(\d+)\/?$/.exec(address)?.[1]);
 
 describe('The recovery sheet', function () {
   this.timeout(300_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let s3: Awaited<ReturnType<typeof startS3>>;
+  let ssh: Awaited<ReturnType<typeof startSshServer>>;
   before(async () => {
     folder = await temporaryFolder('cli-sheet');
+    await ensureDebianPackage('rclone', 'rclone', silent);
+    [s3, ssh] = await Promise.all([startS3(), startSshServer()]);
   });
-  after(() => folder.remove());
+  after(async () => {
+    await Promise.all([s3.stop(), ssh.stop()]);
+    await folder.remove();
+  });
+
+  /** A vault with three locations for copies. */
+  async function site(name: string) {
+    const rclone = join(folder.path, `${name}.conf`);
+    const nas = `type = sftp\nhost = 127.0.0.1\nport = ${ssh.port}\nuser = ${ssh.user}\nkey_file = ${ssh.key}`;
+    await writeFile(rclone, `[nas]\n${nas}\n[box]\ntype = alias\nremote = nas:${folder.path}\n`);
+    const at = new Workplace(join(folder.path, `${name} it's $HOME`), {
+      ...s3.env,
+      AWS_ENDPOINT_URL_S3: s3.endpoint,
+      CLUSTER_BACKUP_SECRET_KEY: PASSPHRASE,
+      RCLONE_CONFIG: rclone,
+    });
+    const disk = join(folder.path, `${name} "folder" \`a\` $(b) *; ü!`);
+    const copies = [disk, `rclone:box:${name}'s copies`, `s3://${s3.bucket}/${name}`];
+    const access: Record<(typeof SOURCES)[number], Partial<BareMachine>> = {
+      vault: { mounts: { [at.vault]: at.vault } },
+      folder: { mounts: { [disk]: disk } },
+      SFTP: { ports: [ssh.port], mounts: { [ssh.key]: ssh.key } },
+      bucket: { ports: [portOf(s3.endpoint)], env: s3.env },
+    };
+    /** Runs a sheet exactly as it is printed, on a machine that reaches only one source and the cluster. */
+    const follow = (
+      sheet: string,
+      source: keyof typeof access,
+      cluster: Pick<BareMachine, 'programs' | 'ports' | 'mounts'>,
+    ) => {
+      const steps = stepsOf(sheet);
+      const sources = steps.filter(({ title }) => title.includes(' from `'));
+      assert.equal(sources.length, 4, sheet);
+      const others = sources.filter((_, index) => SOURCES[index] !== source);
+      const { ports = [], mounts, env = {} } = access[source];
+      const machine = {
+        folder: folder.path,
+        passphrase: PASSPHRASE,
+        env,
+        programs: ['rclone', ...cluster.programs],
+        ports: [...ports, ...(cluster.ports ?? [])],
+        mounts: { ...mounts, ...cluster.mounts },
+      };
+      return onBareMachine(
+        machine,
+        steps.flatMap((one) => (others.includes(one) ? [] : one.commands)).join('\n'),
+      );
+    };
+    return { at, copies, rclone, follow };
+  }
+
+  it('is tested on a machine without the files, programs and network of this one', async () => {
+    const paths = [repositoryRoot, folder.path, process.execPath, '/root', '/home'];
+    const { out } = await onBareMachine(
+      { folder: folder.path, passphrase: '', programs: [], ports: [ssh.port] },
+      `ls -d ${paths.map(shellWord).join(' ')} || true
+tail -n +2 /proc/net/route
+for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$port); then echo $port; fi; done`,
+    );
+    assert.equal(out, `${ssh.port}\n`);
+  });
 
   it('restores a Consul by its commands alone: from the vault, a folder, SFTP and a bucket', async () => {
+    const { at, copies, rclone, follow } = await site('consul');
     const consul = await startConsul();
-    await ensureDebianPackage('rclone', 'rclone', silent);
-    const [s3, ssh] = await Promise.all([startS3(), startSshServer()]);
     const set = (value: string) => consul.request('PUT', '/v1/kv/a', { body: value });
     try {
       await set('kept');
-      const rclone = join(folder.path, 'rclone.conf');
-      const nas = `type = sftp\nhost = 127.0.0.1\nport = ${ssh.port}\nuser = ${ssh.user}\nkey_file = ${ssh.key}`;
-      await writeFile(rclone, `[nas]\n${nas}\n[box]\ntype = alias\nremote = nas:${folder.path}\n`);
-      const env = {
-        ...s3.env,
-        AWS_ENDPOINT_URL_S3: s3.endpoint,
-        CLUSTER_BACKUP_SECRET_KEY: PASSPHRASE,
-        RCLONE_CONFIG: rclone,
-      };
-      const at = new Workplace(join(folder.path, "it's $HOME"), env);
-      const copies = [
-        join(folder.path, 'a "folder"'),
-        'rclone:box:theirs',
-        `s3://${s3.bucket}/ours`,
-      ];
-      const encryption = { passphrase: { secret: 'key' } };
       await at.configure({
         prod: { system: 'consul', address: consul.address, encryption, copies },
       });
@@ -99,48 +131,48 @@ describe('The recovery sheet', function () {
       assert.equal(restored.code, 0, restored.err);
       assert.match((await at.run(['list'])).out, /safety/i);
 
-      const steps = stepsOf(out);
-      const isSource = ({ title }: Step) => / from `/.test(title);
-      const sources = steps.filter(isSource);
-      assert.equal(sources.length, 4, out);
-      for (const [index, source] of sources.entries()) {
+      const cluster = { programs: [consul.program], ports: [portOf(consul.address)] };
+      for (const source of SOURCES) {
         await set('changed');
-        const home = join(folder.path, `bare-${index}`);
-        const machine = await bareMachine(home, [dirname(consul.program)]);
-        const keys = source.title.includes('AWS_') ? s3.env : {};
-        await machine.type(
-          steps.filter((one) => one === source || !isSource(one)),
-          keys,
-        );
-        await machine.leave();
+        const { home } = await follow(out, source, cluster);
         const fetched = await readFile(join(home, 'recovery-prod', 'backup.gpg'));
-        assert.ok(fetched.equals(await readFile(path)), source.title);
+        assert.ok(fetched.equals(await readFile(path)), source);
         const { body } = await consul.request('GET', '/v1/kv/a?raw');
-        assert.equal(body.toString(), 'newer', source.title);
+        assert.equal(body.toString(), 'newer', source);
       }
 
-      const sheetChecks = async () => {
-        const { out: told } = await at.run(['doctor']);
+      const sheetChecks = async (env: Record<string, string> = {}) => {
+        const { out: told } = await at.run(['doctor'], env);
         return told.split('\n').filter((line) => line.includes(', sheet: '));
       };
       assert.match((await sheetChecks()).join(), /^ok .*is up to date/);
+      const other = { AWS_REGION: 'eu-north-1', RCLONE_CONFIG: join(folder.path, 'none.conf') };
+      assert.match((await sheetChecks(other)).join(), /^ok .*is up to date/);
+      await writeFile(rclone, `[box]\ntype = alias\nremote = ${folder.path}\n`);
+      assert.match((await sheetChecks()).join(), /^WARN .*is out of date/);
+
+      // A backup that is known to be damaged is left out.
+      const damaged = await create();
+      await writeFile(damaged.path, (await readFile(damaged.path)).reverse());
+      assert.notEqual((await at.run(['verify', damaged.manifest.id])).code, 0);
+      const used = await follow((await at.run(['sheet'])).out, 'vault', cluster);
+      assert.ok(used.out.includes(`Using ${basename(path)}`), used.out);
+
       await at.configure({ prod: { system: 'consul', address: consul.address, encryption } });
       assert.match((await sheetChecks()).join(), /^WARN .*is out of date/);
+      assert.match((await sheetChecks(other)).join(), /^WARN .*is out of date/);
     } finally {
-      await Promise.all([consul.stop(), s3.stop(), ssh.stop()]);
+      await consul.stop();
     }
   });
 
-  it('restores stacks, volumes, configs and secrets on a new engine', async () => {
+  it('restores stacks, volumes, configs and secrets on a new engine, from each location', async () => {
     const old = await startEngine({ hostname: 'manager1' });
-    let engine = old;
     try {
       await old.docker('swarm', 'init', '--advertise-addr', old.address);
       await old.importBusybox('shell:1');
-      const env = { CLUSTER_BACKUP_SECRET_KEY: PASSPHRASE };
-      const at = new Workplace(join(folder.path, 'swarm'), env);
-      const encryption = { passphrase: { secret: 'key' } };
-      await at.configure({ prod: { system: 'swarm', host: old.host, encryption } });
+      const { at, copies, follow } = await site('swarm');
+      await at.configure({ prod: { system: 'swarm', host: old.host, encryption, copies } });
       const compose = join(at.folder, 'shop.yaml');
       await writeFile(join(at.folder, 'settings'), 'colour = "blue"\n');
       await writeFile(join(at.folder, 'token'), 'hush');
@@ -150,7 +182,8 @@ describe('The recovery sheet', function () {
 services:
   web:
     image: shell:1
-    command: sh -c 'test -e /data/kept || echo kept > /data/kept; sleep 1000'
+    command: sleep 1000
+    stop_grace_period: 0s
     volumes: [data:/data]
     configs: [settings]
     secrets: [token]
@@ -162,31 +195,89 @@ secrets:
   token: { file: ./token }
 `,
       );
-      const inTask = async () => {
+      const inTask = async (engine: RunningEngine, ...command: string[]) => {
         const id = (await engine.docker('ps', '-q', '--filter', 'name=shop_web')).trim();
-        return engine.docker('exec', id, 'cat', '/data/kept', '/settings', '/run/secrets/token');
+        return engine.docker('exec', id, ...command);
       };
-      const shop = () =>
-        waitFor('the shop', () => inTask().catch(() => undefined), { timeoutMs: 60_000 });
+      const read = ['cat', '/data/kept', '/settings', '/run/secrets/token'];
+      const shop = (engine: RunningEngine, command = read) =>
+        waitFor('the shop', () => inTask(engine, ...command).catch(() => undefined), {
+          timeoutMs: 60_000,
+        });
       await old.docker('stack', 'deploy', '--compose-file', compose, 'shop');
-      const before = await shop();
+      await shop(old, ['sh', '-c', 'echo kept > /data/kept; echo done']);
+      const before = await shop(old);
       assert.equal(before, 'kept\ncolour = "blue"\nhush');
       const parts = ['definitions', 'secrets', 'volumes'].flatMap((part) => ['--part', part]);
       shapes.create.parse(await at.json(['create', 'prod', ...parts]));
       const { out } = await at.run(['sheet']);
       await old.stop();
 
-      // Another machine, at the address that the page has.
-      engine = await startEngine({ hostname: 'spare' });
-      await engine.importBusybox('shell:1');
-      await mkdir(dirname(old.socket), { recursive: true });
-      await symlink(engine.socket, old.socket);
-      const machine = await bareMachine(join(folder.path, 'spare'), [dirname(engine.cli)]);
-      await machine.type(stepsOf(out));
-      await machine.leave();
-      assert.equal(await shop(), before);
+      const restores = SOURCES.map(async (source) => {
+        const engine = await startEngine({ hostname: `spare-${source.toLowerCase()}` });
+        try {
+          await engine.importBusybox('shell:1');
+          // Another engine, at the address that the page has.
+          await follow(out, source, {
+            programs: [engine.cli],
+            mounts: { [old.socket]: engine.socket },
+          });
+          assert.equal(await shop(engine), before, source);
+        } finally {
+          await engine.stop();
+        }
+      });
+      await Promise.allSettled(restores);
+      await Promise.all(restores);
+    } finally {
+      await old.stop();
+    }
+  });
+
+  it('restores the mock of UCP from each copy', async () => {
+    const { at, copies, follow } = await site('ucp');
+    const engine = await startEngine({ hostname: 'manager1' });
+    try {
+      const ucp = await UcpSite.make(engine);
+      await ucp.install('3.2.6');
+      await ucp.remove();
+      await at.configure({ prod: { system: 'ucp', host: engine.host, encryption, copies } });
+      await at.json(['create', 'prod']);
+      const sums = await volumeSums(engine);
+      const { out } = await at.run(['sheet']);
+      assert.match(out, /Last rehearsal: .*can't be rehearsed here/);
+      const manager = { programs: [engine.cli], mounts: { '/var/run/docker.sock': engine.socket } };
+      for (const source of SOURCES.slice(1)) {
+        await removeUcp(engine);
+        assert.equal(await isUcpInstalled(engine), false);
+        await follow(out, source, manager);
+        assert.equal(await volumeSums(engine), sums, source);
+      }
     } finally {
       await engine.stop();
     }
+  });
+
+  it("says that it can't restore DC/OS and Upsun", async () => {
+    const at = new Workplace(join(folder.path, 'hosted'));
+    // Printing a sheet sends no request, so any server of this test will do.
+    const address = s3.endpoint;
+    const common = { token: { env: 'TOKEN' }, encryption };
+    await at.configure({
+      mesos: { ...common, system: 'dcos', address },
+      shop: {
+        ...common,
+        system: 'upsun',
+        project: 'abc',
+        apiAddress: address,
+        authAddress: address,
+      },
+    });
+    const { code, out, err } = await at.run(['sheet']);
+    assert.equal(code, 0, err);
+    assert.deepEqual(stepsOf(out), []);
+    const [, dcos = '', upsun = ''] = out.split(/^## /m);
+    assert.match(dcos, /can't be rehearsed here.*This page has no commands/s);
+    assert.match(upsun, /rehearsals run on the platform.*This page has no commands/s);
   });
 });

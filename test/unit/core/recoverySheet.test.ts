@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import markdownIt from 'markdown-it';
 import type { Backup } from '../../../src/core/model';
 import { fetchSteps } from '../../../src/core/recoveryFetch';
-import { recoverySheet } from '../../../src/core/recoverySheet';
+import { recoverySheet, sheetCluster } from '../../../src/core/recoverySheet';
+import { parseConfig } from '../../../src/core/config/parse';
+import { systemById, systems } from '../../../src/systems/registry';
 
 describe('The recovery sheet', () => {
   const backup = (file: string, more: Partial<Backup['manifest']> = {}) =>
@@ -29,10 +31,12 @@ describe('The recovery sheet', () => {
     assert.equal(
       usual[1],
       `from='/it'\\''s/prod'
-name=$(ls "$from" | grep -E -- '-[0-9a-z]{6}\\.snap(\\.gpg)?$' | sort | tail -n 1) && echo "$name"
+names=$(ls "$from" | grep -E -- '-[0-9a-z]{6}\\.snap(\\.gpg)?$' | sort)
+echo "\${names:?no complete backup here, try another location}"
+name=$(echo "$names" | tail -n 1) && echo "Using $name"
 cp "$from/$name" backup.plain`,
     );
-    assert.match(usual[2] ?? '', /^from=box:theirs\/prod\nname=\$\(rclone lsf "\$from"/);
+    assert.match(usual[2] ?? '', /^from=box:theirs\/prod\nnames=\$\(rclone lsf "\$from"/);
     const named = commands(backup('gift.snap'));
     assert.match(named[1] ?? '', /^name=gift\.snap$/m);
     assert.match(named[3] ?? '', /^from=\/mnt\/usb\/prod\nname=abc123-gift\.snap$/m);
@@ -40,7 +44,7 @@ cp "$from/$name" backup.plain`,
     const part = backup('prod-20261221T090000Z-abc124.snap');
     assert.match(
       commands(backup('prod-20261220T090000Z-abc123.snap'), part)[1] ?? '',
-      /^name=prod-20261220T090000Z-abc123\.snap$/m,
+      / \| grep -vxF -e prod-20261221T090000Z-abc124\.snap \| sort\)$/m,
     );
   });
 
@@ -80,6 +84,27 @@ cp "$from/$name" backup.plain`,
       code.map(({ content }) => content),
       [odd, `/${odd}/prod`, odd, `${odd}\n`],
     );
+  });
+
+  it('shows the newest rehearsal, also one that failed or used an older backup', () => {
+    const text = JSON.stringify({ clusters: { prod: { system: 'consul', encryption: 'none' } } });
+    const [config] = parseConfig(text, '/c.jsonc', { systems, defaultVault: '/v' }).clusters;
+    assert.ok(config);
+    const sheet = (backups: Backup[] | string) => {
+      const facts = { backups, remotes: new Map(), env: {} };
+      return recoverySheet([sheetCluster(config, systemById('consul'), facts)], new Date());
+    };
+    const system = { kind: 'consul' };
+    const rehearsed = (day: number, result: 'ok' | 'damaged') =>
+      backup('a.snap', {
+        system,
+        drill: { at: `2026-12-${day}T10:00:00.000Z`, by: 'test', result, seconds: 4.2 },
+      });
+    const backups = [backup('b.snap', { system }), rehearsed(21, 'ok')];
+    assert.match(sheet(backups), /Last rehearsal: succeeded on 2026-12-21 10:00 UTC, took 5 s/);
+    assert.match(sheet([...backups, rehearsed(22, 'damaged')]), /failed\*\* on 2026-12-22/);
+    assert.match(sheet([]), /Last rehearsal: none/);
+    assert.match(sheet('Not mounted.'), /Last rehearsal: not known/);
   });
 
   it('names what the newest backup has read live', () => {
