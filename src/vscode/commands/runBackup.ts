@@ -13,8 +13,10 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { newVaultFor } from '../store/newVault';
 import type { Agreed } from './askBackup';
 import { bytesText, spanText } from '../../text/figures';
+import { toErrorInfo } from '../../core/errors';
 
 const OPEN = 'Open';
+const IS_NEW = 'Use as New Passphrase';
 const FETCH = 'Download to Vault';
 
 /** A backup of which everything was asked. */
@@ -23,6 +25,8 @@ export interface BackupRun {
   /** What is backed up: "prod", "stack shop of prod". */
   of: string;
   agreed: Agreed;
+  /** The user has confirmed a passphrase that does not open the newest backup. */
+  isNewPassphrase?: boolean;
   /** Offered once it is done. */
   companion?: { title: string; start: () => Promise<unknown> } | undefined;
 }
@@ -45,17 +49,28 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
   const took = () => spanText((performance.now() - start) / 1000);
   const isHosted = isHostedMode(entry, mode);
   const newVault = isHosted ? undefined : await newVaultFor(services, entry);
-  // The passphrase was tested when it was entered.
   const params = {
     ...common,
     newVault,
-    knownPassphrase: true,
+    knownPassphrase: run.isNewPassphrase === true,
     origin: { kind: 'manual' as const },
   };
   const abort = new AbortController();
   let made: MadeBackup;
   try {
     made = await runOperation(services, title, 'backup', params, abort, openingText(items));
+  } catch (error) {
+    const { code, message } = toErrorInfo(error);
+    if (code !== 'config.otherPassphrase') throw error;
+    const answer = await services.ui.decide({
+      message,
+      detail:
+        'If the passphrase is mistyped, select Cancel and correct it. A new passphrase applies only to new backups: existing backups still need the previous one.',
+      buttons: [IS_NEW],
+    });
+    if (answer !== IS_NEW) throw error;
+    await runBackup(services, { ...run, isNewPassphrase: true });
+    return;
   } finally {
     // One that failed, or that the platform goes on with, lies there too.
     if (isHosted) void services.hosted.refresh(entry);

@@ -17,6 +17,7 @@ import { newestRestorable } from './hostedNodes';
 import type { ClusterNode, ErrorNode, NoteNode, ProblemNode } from './nodes';
 import { contextValue } from './nodes';
 import { ageText, counted } from '../../text/figures';
+import { rehearsalWords } from '../rehearsalWords';
 
 const RED = 'problemsErrorIcon.foreground';
 const YELLOW = 'problemsWarningIcon.foreground';
@@ -70,6 +71,7 @@ export function clusterItem(
     health.word,
     entry.definition.title,
     warnings.length > 0 ? counted(warnings.length, 'warning') : undefined,
+    rehearsalWords(entry, now).short,
   ];
   const facts = [...new Set(inOrder.filter((fact) => fact !== undefined))];
   item.description = facts.join(' · ');
@@ -264,6 +266,7 @@ function clusterTooltip(
   const { policy } = entry.config;
   if (policy !== undefined) rows.push(['Policy', policyText(policy)]);
   if (state?.next !== undefined) rows.push(['Next backup', nextText(state.next, now)]);
+  rows.push(['Rehearsal', rehearsalWords(entry, now).full]);
   lines.push(markdownTable(rows));
   for (const { severity, text, next } of told) {
     const icon = severity === 'bad' ? 'error' : 'warning';

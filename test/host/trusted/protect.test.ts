@@ -16,6 +16,7 @@ import {
   until,
   workspaceFolder,
 } from '../../support/host/services';
+import { clusterItem } from '../../../src/vscode/tree/clusterItem';
 
 describe('Copies and the recovery sheet in the editor', function () {
   this.timeout(120_000);
@@ -104,5 +105,55 @@ describe('Copies and the recovery sheet in the editor', function () {
     const text = await readFile(file.fsPath, 'utf8');
     assert.match(text, /## prod[\s\S]*consul snapshot restore/);
     await vscode.commands.executeCommand('workbench.action.closeAllEditors');
+  });
+
+  it('shows the newest rehearsal in the row of the cluster', () => {
+    const [entry] = services.store.entries;
+    const backup = entry?.backups[0];
+    assert.ok(entry && backup);
+    const shown = (of: typeof entry) => {
+      const { description, tooltip } = clusterItem({ kind: 'cluster', entry: of }, new Date());
+      assert.ok(tooltip instanceof vscode.MarkdownString);
+      return `${String(description)} ${tooltip.value}`;
+    };
+    const backups = [1, 2].map((day) => {
+      const drill = {
+        at: `2026-01-0${day}T00:00:00Z`,
+        by: '',
+        result: 'ok' as const,
+        seconds: day * 60,
+      };
+      return { ...backup, manifest: { ...backup.manifest, drill } };
+    });
+    assert.match(shown(entry), /Rehearsal.*none yet/);
+    assert.match(shown({ ...entry, backups }), /rehearsal succeeded, took 2 minutes/);
+    const { scratch: _, ...definition } = entry.definition;
+    assert.match(shown({ ...entry, definition }), /t be rehearsed here/);
+  });
+
+  it('uses a passphrase that opens no backup only after a confirmation', async () => {
+    const encryption = { passphrase: { env: 'CLUSTER_BACKUP_SECRET_TYPO' } };
+    const typo = { system: 'consul', address: consul.address, vault: './vault', encryption };
+    const backUp = async (passphrase: string, answer?: string) => {
+      process.env['CLUSTER_BACKUP_SECRET_TYPO'] = passphrase;
+      const ui = answering({ picks: ['Back Up Now'] });
+      services.ui = {
+        ...ui,
+        decide: ({ message, buttons }) =>
+          Promise.resolve(message.includes('does not open') ? answer : buttons[0]),
+      };
+      await vscode.commands.executeCommand(commands.createBackup, {
+        entry: services.store.entries[0],
+      });
+      return ui.told.join();
+    };
+    await configure(services, { clusters: { typo } });
+    try {
+      assert.match(await backUp('the passphrase'), /Backed up typo/);
+      assert.match(await backUp('teh passphrase'), /does not open the newest encrypted backup/);
+      assert.match(await backUp('a new passphrase', 'Use as New Passphrase'), /Backed up typo/);
+    } finally {
+      delete process.env['CLUSTER_BACKUP_SECRET_TYPO'];
+    }
   });
 });
