@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { copyFolders } from '../core/copyNames';
-import { toErrorInfo } from '../core/errors';
+import { throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
 import type { Backup } from '../core/model';
 import { isRemote, joinAddress, placeText } from '../core/copyAddress';
@@ -100,5 +100,26 @@ export async function copyAt(
     return unreadable[0]?.error ?? 'missing';
   } finally {
     store.close();
+  }
+}
+
+/** Seconds that a location gets in a search that the user did not ask for. */
+const SEARCH_SECONDS = 10;
+
+/** Why a location does not list a cluster's files within a short time; undefined if it does. */
+export async function whyNotListed(
+  to: string,
+  cluster: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const late = AbortSignal.timeout(SEARCH_SECONDS * 1000);
+  try {
+    await copyAt(to, cluster, undefined, AbortSignal.any([signal, late]));
+    return undefined;
+  } catch (error) {
+    throwIfCancelled(signal);
+    return late.aborted
+      ? `it did not respond within ${SEARCH_SECONDS} seconds. To wait longer, run "cluster-backup list --at ADDRESS".`
+      : `it can't be listed. ${toErrorInfo(error).message}`;
   }
 }

@@ -3,7 +3,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { coreErrors, fromErrorInfo, toErrorInfo } from '../core/errors';
 import type { Backup } from '../core/model';
 import type { Vault, VaultProblem } from '../core/ports';
-import { placeText } from '../core/copyAddress';
+import { isRemote, placeText } from '../core/copyAddress';
 import { clusterOfFolder, samePath } from '../core/paths';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
@@ -26,6 +26,8 @@ export interface BackupList {
   failures: unknown[];
   /** Backups that are missing from the list because their manifests can't be read. */
   problems: VaultProblem[];
+  /** A vault is empty or lost, and a location with its copies could not be searched. */
+  copiesUnknown?: boolean;
 }
 
 /** Shortest piece of an id that names a backup. */
@@ -64,6 +66,7 @@ export async function listBackups(
     }
     const copies = await copiesInstead(cli, configured, options.cluster, failure);
     result.found.push(...copies.found);
+    if (copies.isUnknown) result.copiesUnknown = true;
     if (failure !== undefined && !copies.isComplete) result.failures.push(failure);
   }
   result.found.sort((a, b) => (created(a) < created(b) ? 1 : created(a) > created(b) ? -1 : 0));
@@ -88,18 +91,17 @@ async function copiesInstead(
   { folder, clusters }: ConfiguredVault,
   cluster: string | undefined,
   failure: unknown,
-): Promise<{ found: FoundBackup[]; isComplete: boolean }> {
+): Promise<{ found: FoundBackup[]; isComplete: boolean; isUnknown: boolean }> {
   const found: FoundBackup[] = [];
   let isComplete = true;
+  let isUnknown = false;
   for (const { name, policy } of clusters) {
     if (cluster !== undefined && name !== cluster) continue;
     const locations = policy?.copies?.map(({ to }) => to) ?? [];
-    const copies =
-      locations.length === 0
-        ? undefined
-        : await (await cli.operations()).firstCopies({ cluster: name, locations }, cli.context);
-    if (copies === undefined) isComplete = false;
-    if (copies === undefined || copies.backups.length === 0) continue;
+    const copies = await searchLocations(cli, name, locations);
+    if (copies === 'unknown') isUnknown = true;
+    if (copies === 'unknown' || locations.length === 0) isComplete = false;
+    if (typeof copies === 'string') continue;
     const why =
       failure === undefined
         ? `The vault ${folder} has no backups of "${name}".`
@@ -107,7 +109,37 @@ async function copiesInstead(
     cli.out.warn(`${why} Using the copies at ${placeText(copies.at)}.`);
     found.push(...copies.backups.map((backup) => ({ vault: copies.at, backup })));
   }
-  return { found, isComplete };
+  return { found, isComplete, isUnknown };
+}
+
+/** Locations that a command has given up, so that it waits only once for each. */
+const givenUp = new WeakMap<Cli, Set<string>>();
+
+/** A cluster's copies at the first location that has any. */
+async function searchLocations(
+  cli: Cli,
+  cluster: string,
+  locations: readonly string[],
+): Promise<{ at: string; backups: Backup[] } | 'none' | 'unknown'> {
+  const skipped = givenUp.get(cli) ?? new Set<string>();
+  givenUp.set(cli, skipped);
+  let isKnown = true;
+  for (const at of locations) {
+    if (isRemote(at) && !skipped.has(at)) {
+      const { whyNotListed } = await import('../app/anyVault');
+      const why = await whyNotListed(at, cluster, cli.context.signal);
+      if (why !== undefined) {
+        skipped.add(at);
+        cli.out.warn(`Whether ${placeText(at)} has copies is not known, because ${why}`);
+      }
+    }
+    const copies = skipped.has(at)
+      ? undefined
+      : await (await cli.operations()).firstCopies({ cluster, locations: [at] }, cli.context);
+    if (copies === undefined) isKnown = false;
+    else if (copies.backups.length > 0) return copies;
+  }
+  return isKnown ? 'none' : 'unknown';
 }
 
 /** Backups by the names that their clusters have in the configuration. */

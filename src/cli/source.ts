@@ -203,10 +203,9 @@ export async function clusterOf(
     const { backup } = source;
     if (backup !== undefined) {
       const { cluster } = backup.backup.manifest;
-      if (isRemote(backup.vault)) {
-        return (await cli.configuration()).clusters.find((c) => c.name === cluster);
-      }
-      const { clusters = [] } = vaults.find((v) => v.folder === backup.vault) ?? {};
+      // A copy is in none of the vaults.
+      const { clusters } =
+        vaults.find((v) => v.folder === backup.vault) ?? (await cli.configuration());
       return clusters.find((c) => c.name === cluster);
     }
     const real = (await realFile(source.path)) ?? source.path;

@@ -80,7 +80,12 @@ export function listCommand(program: Command, withCli: WithCli): void {
               })),
             );
         platforms.catch(() => undefined);
-        const { found: all, failures, problems } = await listBackups(cli, { cluster, adopt: true });
+        const {
+          found: all,
+          failures,
+          problems,
+          copiesUnknown,
+        } = await listBackups(cli, { cluster, adopt: true });
         // Backups outlive a cluster's entry in the file; only an unknown name with none is a mistake.
         if (cluster !== undefined && all.length === 0 && failures.length === 0) {
           clusterNamed(configuration, cluster);
@@ -106,7 +111,7 @@ export function listCommand(program: Command, withCli: WithCli): void {
             ({ backups = [], error }) => backups.length > 0 || error,
           );
           const isKnown = failures.length === 0 && configuration.problems.length === 0;
-          if (isKnown && !kept) out.note('No backups.');
+          if (isKnown && !kept && !copiesUnknown) out.note('No backups.');
         } else {
           out.text(backupTable(found, cli.services.clock.now(), facts));
         }

@@ -78,7 +78,12 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
         options.checkTokenEnv === undefined
           ? undefined
           : fromVariable(cli, options.checkTokenEnv, '--check-token-env');
-      const config = clusterNamed(await cli.configuration(), options.to);
+      const config = clusterNamed(
+        await cli.configuration().catch((error: unknown) => {
+          throw withExample(error, options.to);
+        }),
+        options.to,
+      );
       const system = (await cli.services.systems()).find(({ id }) => id === config.system);
       if (system?.capabilities.storage === 'hosted') {
         refuseForeign(system.title, options);
@@ -106,6 +111,17 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
       await restoreFrom(cli, target, options);
     }),
   );
+}
+
+/** On a new machine, one line of configuration is all that is missing. */
+function withExample(error: unknown, name: string): unknown {
+  const { code, message, next } = toErrorInfo(error);
+  if (code !== 'cli.noConfiguration') return error;
+  const example = { clusters: { [name]: { system: 'consul', address: 'http://HOST:8500' } } };
+  return cliErrors.noConfiguration({
+    message,
+    next: `${next} On a new machine, write ${JSON.stringify(example)} into a file recovery.jsonc, and add --config recovery.jsonc. For other cluster types, see docs/disaster-recovery.md.`,
+  });
 }
 
 /** Restores a backup that its platform keeps. */

@@ -13,6 +13,8 @@ import { openCopies } from '../../../src/vault/copies/openCopies';
 import { startFaultProxy } from '../../support/faultProxy';
 import { shapes } from './shapes';
 import { Workplace } from './support';
+import { followDisasterRecovery } from './pages';
+import { must } from '../consul/support';
 
 const listed = z.object({
   backups: z.array(
@@ -133,6 +135,20 @@ describe('Copies by the command line', function () {
     }
     const back = await at.run(['restore', id, '--to', 'prod', '--yes', '--no-safety-backup']);
     assert.equal(back.code, 0, back.err);
+  });
+
+  it('restore Consul with the commands of docs/disaster-recovery.md', async () => {
+    await must(consul, 'PUT', '/v1/kv/page', Buffer.from('kept'));
+    await followDisasterRecovery({
+      folder: join(folder.path, 'page'),
+      cluster: { system: 'consul', address: consul.address },
+      copies: `s3://${s3.bucket}/page?endpoint=${s3.endpoint}`,
+      env: s3.env,
+      lose: () => must(consul, 'PUT', '/v1/kv/page', Buffer.from('lost')),
+      assertRestored: async () => {
+        assert.equal((await consul.request('GET', '/v1/kv/page?raw')).body.toString(), 'kept');
+      },
+    });
   });
 
   it('never fail a backup, and are made up for', async () => {

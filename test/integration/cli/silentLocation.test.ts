@@ -65,4 +65,22 @@ describe('create, with a location that never responds', function () {
       err,
     );
   });
+
+  it('is waited for once by list with an empty vault, which says that the copies are not known', async () => {
+    const at = new Workplace(join(folder.path, 'empty'), AWS);
+    const { port } = server.address() as AddressInfo;
+    const prod = {
+      system: 'consul',
+      address: consul.address,
+      copies: [`s3://box?endpoint=http://127.0.0.1:${port}`],
+    };
+    await at.configure({ prod, staging: prod });
+    const { out, err } = await at.run(['list']);
+    assert.equal(
+      err.match(/not known, because it did not respond within 10 seconds/g)?.length,
+      1,
+      err,
+    );
+    assert.doesNotMatch(out + err, /No backups/);
+  });
 });

@@ -9,6 +9,7 @@ import { waitFor } from '../../../src/sandbox/parts/wait';
 import { startShop } from '../../support/swarm/shopWindow';
 import { shapes } from './shapes';
 import { Workplace } from './support';
+import { followDisasterRecovery } from './pages';
 
 interface RestoreDocument {
   plan: RestorePlan;
@@ -220,5 +221,20 @@ describe('The command line against a real swarm', function () {
     const recovered = async () => (await at.run(['recover', 'next'])).out;
     const isHealthy = async () => (await recovered()).startsWith('healthy: ') || undefined;
     await waitFor('the swarm at full strength', isHealthy, { timeoutMs: 120_000, everyMs: 500 });
+  });
+
+  it('restores with the commands of docs/disaster-recovery.md', async () => {
+    const { docker, host } = shop.engine;
+    const inside = ['run', '--rm', '-v', 'page:/v', 'shell:1'];
+    await docker(...inside, 'sh', '-c', 'echo kept > /v/file');
+    await followDisasterRecovery({
+      folder: join(folder.path, 'page'),
+      cluster: { system: 'swarm', host },
+      copies: join(folder.path, 'copies'),
+      lose: () => docker('volume', 'rm', 'page'),
+      assertRestored: async () => {
+        assert.equal(await docker(...inside, 'cat', '/v/file'), 'kept\n');
+      },
+    });
   });
 });

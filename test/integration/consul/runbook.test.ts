@@ -9,6 +9,7 @@ import { run } from '../../../src/sandbox/parts/processes';
 import { projectFolder } from '../../support/snapshots/fixtures';
 import { Workplace } from '../cli/support';
 import { MASTER, must } from './support';
+import { callsIn, runPrinted, sectionOf } from '../cli/pages';
 
 const PASSPHRASE = 'a passphrase for tests';
 
@@ -99,10 +100,22 @@ describe('Consul: the page’s commands, done by hand', function () {
     consul = await startConsul({ servers: 3 });
     await must(consul, 'PUT', '/v1/kv/a', Buffer.from('kept'));
     const left = await consul.waitForLeader();
-    for (const server of [0, 1, 2]) await consul.stopServer(server);
+    for (const server of [0, 1, 2]) if (server !== left) await consul.stopServer(server);
     const settings = JSON.parse(
       await readFile(join(consul.folder, `server-${left}.json`), 'utf8'),
-    ) as { ports: { server: number } };
+    ) as { ports: { server: number; http: number } };
+    const place = new Workplace(folder);
+    await place.configure({
+      prod: { system: 'consul', address: `http://127.0.0.1:${settings.ports.http}` },
+    });
+    const pages = await Promise.all(
+      ['disaster-recovery.md', 'consul.md'].map((page) => sectionOf(page, 'Lost quorum')),
+    );
+    const printed = await runPrinted(place, [
+      ...new Set(callsIn(pages.join('')).map((call) => call.replace(/ +#.*/, ''))),
+    ]);
+    assert.match(printed, /peers\.json.*Backed up "prod"/s);
+    await consul.stopServer(left);
     const script = filled((await commandsOf('Lost quorum')).join(''), {
       '/opt/consul': join(consul.folder, `data-${left}`),
       '10.0.0.1:8300': `127.0.0.1:${settings.ports.server}`,

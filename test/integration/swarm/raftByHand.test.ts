@@ -7,6 +7,9 @@ import { promisify } from 'node:util';
 import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { context, refused, save, Station } from './support';
+import { callsIn, runPrinted, sectionOf } from '../cli/pages';
+import { Workplace } from '../cli/support';
+import { waitFor } from '../../../src/sandbox/parts/wait';
 
 const run = promisify(execFile);
 const PAGE = join(__dirname, '../../../../docs/swarm-recovery.md');
@@ -56,7 +59,10 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     for (const line of said.trim().split('\n')) {
       if (line.startsWith('systemctl stop')) await engine.stopDaemon();
       else if (line.startsWith('systemctl start')) await engine.startDaemon();
-      else {
+      else if (line.startsWith('systemctl restart')) {
+        await engine.stopDaemon();
+        await engine.startDaemon();
+      } else {
         const env = { ...process.env, PATH: `${engine.folder}/programs:${process.env['PATH']}` };
         const script = `umask 022; ${line}`;
         const give = () => run('sh', ['-ec', script], { cwd: engine.folder, env });
@@ -96,6 +102,40 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     assert.equal((await stat(copy)).mode & 0o777, 0o600);
     await begin();
     await isTheRealSwarm(await follow(await commandsBehind('**From a copy**'), copy));
+  });
+
+  it('is unlocked by hand and by the command line', async () => {
+    const page = await readFile(PAGE, 'utf8');
+    const inline = (command: string) => {
+      assert.ok(page.includes(`\`${command}\``), command);
+      return follow(command, '');
+    };
+    await inline('docker swarm join-token --rotate worker');
+    assert.match(await inline('docker swarm join-token manager'), /docker swarm join --token/);
+    const key = /SWMKEY\S+/.exec(await inline('docker swarm update --autolock=true'))?.[0] ?? '';
+    const head = await commandsBehind('where autolock is on:');
+    await waitFor(
+      'the locked key',
+      async () => (await follow(head, '')).includes('BEGIN ENCRYPTED PRIVATE KEY') || undefined,
+      { timeoutMs: 30_000 },
+    );
+    const unlock = await commandsBehind('## With autolock');
+    await follow(unlock.replace('docker swarm unlock', `echo ${key} | $&`), '');
+    await follow('systemctl restart docker', '');
+    const at = new Workplace(join(engine.folder, 'operator'), { UNLOCK_KEY: key });
+    await at.configure({ prod: { system: 'swarm', host: engine.host } });
+    const calls = callsIn(
+      await sectionOf('swarm-recovery.md', 'Docker Swarm: recover from losing the quorum'),
+    );
+    // This swarm has its quorum, so it must not be rebuilt.
+    const rebuilds = (call: string) => call.includes('forceNewCluster');
+    await runPrinted(
+      at,
+      calls.filter((call) => !rebuilds(call)),
+    );
+    await assert.rejects(runPrinted(at, calls.filter(rebuilds)), /quorum/i);
+    await inline('docker swarm update --autolock=false');
+    assert.equal(await id(), swarm);
   });
 
   it('is rebuilt on the manager that is left, and the others join again', async () => {
