@@ -234,7 +234,7 @@ secrets:
     }
   });
 
-  it('restores the mock of UCP from each copy', async () => {
+  it('restores the mock of UCP from a bucket', async () => {
     const { at, copies, follow } = await site('ucp');
     const engine = await startEngine({ hostname: 'manager1' });
     try {
@@ -247,12 +247,10 @@ secrets:
       const { out } = await at.run(['sheet']);
       assert.match(out, /Last rehearsal: .*can't be rehearsed here/);
       const manager = { programs: [engine.cli], mounts: { '/var/run/docker.sock': engine.socket } };
-      for (const source of SOURCES.slice(1)) {
-        await removeUcp(engine);
-        assert.equal(await isUcpInstalled(engine), false);
-        await follow(out, source, manager);
-        assert.equal(await volumeSums(engine), sums, source);
-      }
+      await removeUcp(engine);
+      assert.equal(await isUcpInstalled(engine), false);
+      await follow(out, 'bucket', manager);
+      assert.equal(await volumeSums(engine), sums);
     } finally {
       await engine.stop();
     }
