@@ -1,10 +1,10 @@
 import { basename, dirname } from 'node:path';
-import { fromErrorInfo, toErrorInfo } from '../core/errors';
+import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ClusterConfig } from '../core/config/parse';
 import { readLiveText, type Backup } from '../core/model';
 import { policyKey } from '../core/policy/effective';
 import { isHostedMode } from '../core/policy/hosted';
-import { policyBackup } from '../core/policy/policyBackup';
+import { policyBackup, type PolicyBackup } from '../core/policy/policyBackup';
 import { rehearsalState } from '../core/policy/rehearsalDue';
 import { isComplete, isGood } from '../core/recoverySheet';
 import { dueOf } from '../core/schedule/planned';
@@ -13,6 +13,11 @@ import { checkCopies } from './checkCopies';
 import type { Cli } from './cli';
 import { resolved } from './secrets';
 import { sheetOf } from './sheetOf';
+import type { SystemDefinition } from '../core/ports';
+import type { RunnerKind } from '../vault/runners';
+import type { Answer } from './askClusters';
+import { checkRestore } from './checkRestore';
+import { checkInterrupted, checkSchedules, checkUnfinished } from './checkRuns';
 
 /** One thing that was looked at. As `--json` has it: fields may be added, never changed. */
 export interface Check {
@@ -26,21 +31,119 @@ export interface Check {
     | 'backups'
     | 'copies'
     | 'rehearsal'
-    | 'sheet';
+    | 'sheet'
+    | 'restore'
+    | 'space'
+    | 'schedules'
+    | 'leftovers';
   state: 'ok' | 'warning' | 'bad';
   message: string;
-  next?: string;
+  next?: string | undefined;
+  /** `restore`: the ID of the newest backup that can be restored here. */
+  backup?: string | undefined;
+  /** When that backup was made, or the last rehearsal ran: ISO 8601. */
+  at?: string | undefined;
+  /** How long the last rehearsal took. */
+  seconds?: number | undefined;
+  freeBytes?: number | undefined;
+  /** What runs the schedules; left out if that is not known. */
+  runner?: RunnerKind | 'none' | undefined;
 }
 
-/** Whether a cluster could be restored today, and what stands in the way. */
-export async function checkBackups(cli: Cli, cluster: ClusterConfig): Promise<Check[]> {
-  return [
-    await ofEncryption(cli, cluster),
-    await ofBackups(cli, cluster),
-    ...(await checkCopies(cli, cluster)),
-    ...(await ofRehearsals(cli, cluster)),
-    ...(await ofSheet(cli, cluster)),
-  ];
+export type Finding = Omit<Check, 'of' | 'what'>;
+
+/** Whether a cluster could be restored today, and what stands in the way: for `doctor`, metrics and `/healthz`. */
+export async function checkBackups(
+  cli: Cli,
+  cluster: ClusterConfig,
+  answer: Answer,
+): Promise<Check[]> {
+  const { name, system, policy } = cluster;
+  const definition = (await cli.services.systems()).find(({ id }) => id === system);
+  const isHosted =
+    definition !== undefined &&
+    (policy === undefined
+      ? definition.capabilities.storage === 'hosted'
+      : isHostedMode({ definition }, policy.mode));
+  const checks = [ofConnection(name, answer, definition)];
+  const add = async (what: Check['what'], finding: Promise<Finding | Finding[]>) => {
+    const found = await finding.catch((error: unknown): Finding => {
+      const { message, next } = toErrorInfo(error);
+      return {
+        state: what === 'backups' ? 'bad' : 'warning',
+        message: `Not known: ${message}`,
+        next,
+      };
+    });
+    throwIfCancelled(cli.context.signal);
+    checks.push(...[found].flat().map((one) => ({ of: name, what, ...one })));
+  };
+  const listed = isHosted
+    ? onPlatform(cli, cluster, answer)
+    : inVault(cli, cluster).then((all) => all.map(policyBackup));
+  // The checks that need the list report its failure.
+  await listed.catch(() => undefined);
+  await add('encryption', ofEncryption(cli, cluster));
+  await add(
+    'backups',
+    isHosted ? listed.then((all) => ofHosted(cli, cluster, all)) : ofBackups(cli, cluster),
+  );
+  if (!isHosted) await add('restore', checkRestore(cli, cluster));
+  await add('copies', checkCopies(cli, cluster));
+  await add('rehearsal', ofRehearsals(cli, cluster, definition));
+  await add('schedules', checkSchedules(cli, cluster, listed));
+  await add('leftovers', checkInterrupted(cli, cluster, answer.error === undefined));
+  await add('leftovers', checkUnfinished(cluster));
+  await add('sheet', ofSheet(cli, cluster));
+  return checks;
+}
+
+function ofConnection(of: string, { status, error }: Answer, definition?: SystemDefinition): Check {
+  const check = { of, what: 'connection' as const };
+  if (error) return { ...check, state: 'bad', message: error.message, next: error.next };
+  const { health = 'healthy', reason, warnings = [] } = status ?? {};
+  const words = [...(reason === undefined ? [] : [reason]), ...warnings];
+  const message = words.length === 0 ? 'The cluster responds and is healthy.' : words.join(' ');
+  if (health === 'healthy')
+    return { ...check, state: warnings.length === 0 ? 'ok' : 'warning', message };
+  const next = definition?.capabilities.recovery
+    ? `Run "cluster-backup recover ${of}".`
+    : 'Check the cluster in the console of its platform.';
+  return { ...check, state: health === 'noLeader' ? 'bad' : 'warning', message, next };
+}
+
+async function inVault({ services, context }: Cli, { vault, name }: ClusterConfig) {
+  return (await services.openVault(vault, context.log)).list(name);
+}
+
+async function onPlatform(cli: Cli, config: ClusterConfig, { error }: Answer) {
+  if (error) throw fromErrorInfo(error);
+  const cluster = await resolved(cli, config, { ask: false });
+  return (await cli.operations()).policyBackups(
+    { cluster, mode: config.policy?.mode },
+    cli.context,
+  );
+}
+
+function ofHosted(cli: Cli, cluster: ClusterConfig, backups: PolicyBackup[]): Finding {
+  const { name, policy = {} } = cluster;
+  const next = `Run "cluster-backup create ${name}${policy.mode === undefined ? '' : ` --mode ${policy.mode}`}".`;
+  const [newest] = backups
+    .filter(({ check, missing }) => check === 'ok' && !missing)
+    .sort((a, b) => b.created - a.created);
+  if (newest === undefined)
+    return { state: 'bad', message: 'The platform has no usable backup.', next };
+  const now = cli.services.clock.now();
+  const facts = { backup: newest.id, at: new Date(newest.created).toISOString() };
+  const message = `The newest usable backup on the platform, ${newest.id}, was made ${ageText(newest.created, now)}.`;
+  const missed = dueOf(policy, policyKey(cluster), backups, now)?.missedSince;
+  if (missed === undefined) return { state: 'ok', message, ...facts };
+  return {
+    state: 'bad',
+    message: `${message} The next one was due ${ageText(missed, now)} and is missing.`,
+    next,
+    ...facts,
+  };
 }
 
 async function ofEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check> {
@@ -81,18 +184,8 @@ async function ofEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check> {
 }
 
 async function ofBackups(cli: Cli, cluster: ClusterConfig): Promise<Check> {
-  const { name, vault: folder, policy, system } = cluster;
+  const { name, vault: folder, policy } = cluster;
   const check = { of: name, what: 'backups' as const };
-  const definition = (await cli.services.systems()).find(({ id }) => id === system);
-  const isHosted =
-    definition?.capabilities.storage === 'hosted' ||
-    (definition !== undefined && policy !== undefined && isHostedMode({ definition }, policy.mode));
-  if (isHosted)
-    return {
-      ...check,
-      state: 'ok',
-      message: 'The platform stores the backups. To see them, run "cluster-backup hosted list".',
-    };
   try {
     const vault = await cli.services.openVault(folder, cli.context.log);
     const backups = await vault.list(name);
@@ -134,7 +227,7 @@ async function ofBackups(cli: Cli, cluster: ClusterConfig): Promise<Check> {
           ...check,
           state: 'bad',
           message: `${age}. The next one was due ${ageText(missed, now)} and is missing.${live}`,
-          next: 'Make sure that the agent is running ("cluster-backup agent"), and check its log.',
+          next: `Run "cluster-backup create ${name}". Then make sure that the agent is running ("cluster-backup agent"), and check its log.`,
         }
       : { ...check, state: 'ok', message: `${age}, on schedule.${live}` };
   } catch (error) {
@@ -148,21 +241,41 @@ function latest(backups: readonly Backup[]): Backup['manifest'] | undefined {
   return manifests.sort((a, b) => (a.created < b.created ? 1 : -1))[0];
 }
 
-async function ofRehearsals(cli: Cli, { name, vault, policy }: ClusterConfig): Promise<Check[]> {
-  const check = { of: name, what: 'rehearsal' as const };
-  const backups = await (
-    await cli.services.openVault(vault, cli.context.log)
-  )
-    .list(name)
-    .catch(() => []);
+async function ofRehearsals(
+  cli: Cli,
+  cluster: ClusterConfig,
+  definition?: SystemDefinition,
+): Promise<Finding[]> {
+  const { name, policy } = cluster;
+  if (definition?.unrehearsed !== undefined) {
+    return [
+      {
+        state: 'ok',
+        message: `This cluster type can't be rehearsed here. ${definition.unrehearsed}`,
+      },
+    ];
+  }
+  if (definition?.capabilities.hosted?.rehearse) {
+    const message =
+      'The last rehearsal is not known, because rehearsals on the platform are not recorded in the vault.';
+    return [
+      {
+        state: 'ok',
+        message,
+        next: 'To see the runs of this machine, run "cluster-backup activities".',
+      },
+    ];
+  }
+  const backups = await inVault(cli, cluster);
   const last = backups
     .flatMap(({ manifest }) => manifest.drill ?? [])
     .sort((one, other) => (one.at < other.at ? 1 : -1))[0];
   const next = `Run "cluster-backup rehearse ${name}".`;
   if (last === undefined) {
     const message = 'No restore has been rehearsed yet.';
-    return policy?.drill === undefined ? [] : [{ ...check, state: 'warning', message, next }];
+    return [{ state: policy?.drill === undefined ? 'ok' : 'warning', message, next }];
   }
+  const check = { at: last.at, seconds: last.seconds };
   const now = cli.services.clock.now();
   const when = ageText(last.at, now);
   if (last.result !== 'ok') {

@@ -2,10 +2,12 @@ import { toErrorInfo } from '../core/errors';
 import type { ClusterConfig } from '../core/config/parse';
 import { placeText } from '../core/copyAddress';
 import { whyNotCopied } from '../core/policy/hosted';
-import { isGood } from '../core/recoverySheet';
-import { counted } from '../text/figures';
+import { isComplete, isGood } from '../core/recoverySheet';
+import { ageText, counted } from '../text/figures';
 import type { Check } from './checkBackups';
 import type { Cli } from './cli';
+import type { Backup } from '../core/model';
+import type { Vault } from '../core/ports';
 
 /** Looks for the newest backup at each location, with what is used to copy there. */
 export async function checkCopies(
@@ -19,9 +21,8 @@ export async function checkCopies(
   const backups = await services
     .openVault(vault, context.log)
     .then((one) => one.list(name))
-    .catch(() => undefined);
-  // The check of the vault says why.
-  if (backups === undefined) return [];
+    // The check of the vault says why.
+    .catch((): Backup[] => []);
   const newest = backups.find(isGood);
   const definition = (await services.systems()).find(({ id }) => id === system);
   const onPlatform = definition && whyNotCopied(definition, policy?.mode);
@@ -35,10 +36,17 @@ export async function checkCopies(
         const { copyAt } = await import('../app/anyVault');
         const found = await copyAt(to, name, newest, context.signal);
         if (newest === undefined) {
+          const copy = (await withCopies(cli, to, (copies) => copies.list(name))).find(isComplete);
+          if (copy !== undefined) {
+            const { id, created } = copy.manifest;
+            const message = `${place} has the backup ${id}, made ${ageText(created, services.clock.now())}, which is not available in the vault.`;
+            return { ...check, state: 'ok', message };
+          }
           return {
             ...check,
-            state: 'ok',
-            message: `${place} responds. There is nothing to copy yet.`,
+            state: 'warning',
+            message: `${place} responds, but has no complete backup, and there is nothing to copy.`,
+            next: `Run "cluster-backup create ${name}".`,
           };
         }
         if (found === 'missing') {
@@ -72,4 +80,19 @@ export async function checkCopies(
       }
     }),
   );
+}
+
+/** Reads the copies at a location without the vault. */
+export async function withCopies<T>(
+  cli: Cli,
+  to: string,
+  read: (copies: Vault) => Promise<T>,
+): Promise<T> {
+  const { copyVault } = await import('../vault/copies/copyVault');
+  const store = await (await import('../app/anyVault')).openPlace(to);
+  try {
+    return await read(copyVault(store, to, cli.context.log));
+  } finally {
+    store.close();
+  }
 }

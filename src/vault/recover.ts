@@ -20,6 +20,7 @@ import {
 import { finishRemoval } from './remove';
 import { readFolder } from './scan';
 import { writingHere } from './writer';
+import { STALE_MS } from './heartbeat';
 
 /**
  * Clears away what processes that died have left, and completes what lacked only its last step.
@@ -112,7 +113,7 @@ async function completes(
 }
 
 /** A partial is its writer's while a lock beats that was taken before it was begun: the cluster's, or that of copies. */
-async function recoverPartials(context: Context, names: string[]): Promise<void> {
+async function* deadPartials(context: Pick<Context, 'folder' | 'staleMs'>, names: string[]) {
   const partials = names.filter((one) => one.endsWith(PARTIAL));
   if (partials.length === 0) return;
   const held = await Promise.all(
@@ -125,7 +126,13 @@ async function recoverPartials(context: Context, names: string[]): Promise<void>
     if (stat === undefined || held.some((since) => since !== undefined && stat.mtimeMs >= since)) {
       continue;
     }
-    await rm(path, { force: true });
+    yield name;
+  }
+}
+
+async function recoverPartials(context: Context, names: string[]): Promise<void> {
+  for await (const name of deadPartials(context, names)) {
+    await rm(join(context.folder, name), { force: true });
     say(context, name, 'unfinished backup removed');
   }
 }
@@ -137,4 +144,20 @@ async function ageOf(path: string): Promise<number> {
 
 function say({ cluster, done }: Context, name: string, what: string): void {
   done.push(`${cluster}/${name}: ${what}`);
+}
+
+/** Names of the unfinished backups, manifests and deletions in a cluster's folder that no process works on. */
+export async function unfinishedFiles(folder: string, staleMs = STALE_MS): Promise<string[]> {
+  const names = (await readFolder(folder)).map(({ name }) => name);
+  const left: string[] = [];
+  for await (const name of deadPartials({ folder, staleMs }, names)) left.push(name);
+  for (const name of names) {
+    const isLeft = name.endsWith(DELETING)
+      ? (await markerState(join(folder, name), staleMs)) === 'dead'
+      : name.endsWith(TEMP) &&
+        name.includes(MANIFEST) &&
+        (await ageOf(join(folder, name))) > staleMs;
+    if (isLeft) left.push(name);
+  }
+  return left;
 }

@@ -36,6 +36,7 @@ export function prepareSchedules(
   const work = createAgentWork({
     configuration,
     operations: threaded(services),
+    runner: 'editor',
     lookup,
     clock: systemClock,
     log,

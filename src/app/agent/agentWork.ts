@@ -15,6 +15,8 @@ import { resolveCluster } from '../resolvedCluster';
 import type { ResolvedCluster } from '../resolvedCluster';
 import type { AgentConfiguration } from './agentConfiguration';
 import { Listings } from './listings';
+import type { RunnerKind } from '../../vault/runners';
+import { runnerNotes } from './runnerNotes';
 
 /** What of the operations the agent has done; in the editor they run in processes of their own. */
 export type AgentOperations = Pick<
@@ -37,6 +39,8 @@ export interface AgentWorkOptions {
   clock: Clock;
   log: Log;
   listings?: Listings;
+  /** Recorded in the vault, for `doctor`. */
+  runner?: RunnerKind;
 }
 
 /** Megabytes a second that checks read where the policy does not say. */
@@ -47,6 +51,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
   const { configuration, operations, lookup, clock, log, listings = new Listings() } = options;
   /** Clusters that had backups in their vaults, by their keys. */
   const filled = new Set<string>();
+  const noteRunner = options.runner && runnerNotes(options.runner, clock);
   const context = (signal: AbortSignal, progress = () => {}): RunContext => ({
     signal,
     clock,
@@ -76,6 +81,8 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       return clusters.map((cluster) => {
         const config = configuration.find(cluster.key);
         const silent = config && listings.problemAt(folderOf(config));
+        // During a long backup, nothing lists the backups.
+        if (config && silent === undefined && filled.has(cluster.key)) noteRunner?.(config);
         return silent === undefined ? cluster : { ...cluster, silent };
       });
     },
@@ -90,6 +97,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       const backups = await listings.within(folderOf(config), (signal) =>
         operations.policyBackups(place, context(signal)),
       );
+      noteRunner?.(config);
       if (!('vault' in place)) return backups;
       if (backups.length > 0) filled.add(cluster.key);
       else if (filled.has(cluster.key)) await refuseGone(place);

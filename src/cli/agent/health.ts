@@ -1,5 +1,6 @@
 import type { AgentState } from '../../core/agent/ports';
 import { placeText } from '../../core/copyAddress';
+import type { Readiness, ReportedState } from './readiness';
 
 /** What keeps the agent from some of its work. The message is only in the log: it may contain paths and addresses. */
 export interface HealthProblem {
@@ -22,6 +23,8 @@ export interface Health {
     /** How backups stand. It makes the agent no less healthy: a restart would not help. */
     clusters: Record<string, string>;
     problems?: HealthProblem[];
+    /** What `doctor` reports, by cluster. It does not change the status. */
+    readiness?: Record<string, Readiness>;
   };
 }
 
@@ -32,8 +35,8 @@ const STALLED_MS = 3 * 60_000;
  * Whether the agent does its work, so that a service manager knows when a new one would help. One that is degraded goes
  * on by what it knows, which a new one would not.
  */
-export function health(state: AgentState, now: Date): Health {
-  const { started, lastTurn, clusters, error } = state;
+export function health(state: ReportedState, now: Date): Health {
+  const { started, lastTurn, clusters, error, readiness } = state;
   const states = Object.fromEntries(clusters.map(({ name, standing }) => [name, standing.state]));
   const problems = problemsOf(state);
   const isStalled = now.getTime() - (lastTurn ?? started) > STALLED_MS;
@@ -42,7 +45,12 @@ export function health(state: AgentState, now: Date): Health {
   const status = isStalled ? 'stalled' : isConfigured ? working : 'notConfigured';
   return {
     status: status === 'ok' || status === 'degraded' ? 200 : 503,
-    body: { status, clusters: states, ...(problems.length === 0 ? {} : { problems }) },
+    body: {
+      status,
+      clusters: states,
+      ...(problems.length === 0 ? {} : { problems }),
+      ...(readiness && { readiness }),
+    },
   };
 }
 

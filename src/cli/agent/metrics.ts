@@ -1,6 +1,7 @@
-import type { AgentClusterState, AgentState } from '../../core/agent/ports';
+import type { AgentClusterState } from '../../core/agent/ports';
 import { placeText } from '../../core/copyAddress';
 import { VERSION } from '../../core/version';
+import { SEVERITY, worst, type ReportedState } from './readiness';
 
 /** A number of each cluster; undefined: there is none yet, and no line is given for it. */
 type OfCluster = (cluster: AgentClusterState) => number | undefined;
@@ -94,7 +95,7 @@ const GAUGES: readonly Metric[] = [
 const STATES = ['good', 'warning', 'bad', 'none'] as const;
 
 /** What Prometheus gets; times are seconds since 1970. Part of the documented interface (docs/reference/metrics.md). */
-export async function metricsText(state: AgentState): Promise<{ type: string; text: string }> {
+export async function metricsText(state: ReportedState): Promise<{ type: string; text: string }> {
   const { Counter, Gauge, Registry } = await import('./promClient');
   // Made anew each time: a cluster that left the configuration leaves nothing behind.
   const registry = new Registry();
@@ -144,6 +145,35 @@ export async function metricsText(state: AgentState): Promise<{ type: string; te
     }
     for (const one of STATES) {
       standing.set({ ...named, state: one }, Number(cluster.standing.state === one));
+    }
+  }
+  const ready = gauge(
+    'readiness',
+    'Worst result of the checks of doctor: 0 ok, 1 warning, 2 bad, 3 not known.',
+    ['cluster'],
+  );
+  const result = gauge('check', 'Result of a check of doctor: 0 ok, 1 warning, 2 bad.', [
+    'cluster',
+    'what',
+  ]);
+  const restorable = gauge(
+    'restorable_timestamp_seconds',
+    'Start time of the newest intact backup that the agent can open.',
+    ['cluster'],
+  );
+  const rehearsed = gauge('rehearsal_timestamp_seconds', 'Time of the last rehearsal.', [
+    'cluster',
+  ]);
+  const took = gauge('rehearsal_duration_seconds', 'Duration of the last rehearsal.', ['cluster']);
+  const free = gauge('vault_free_bytes', 'Free disk space in the vault.', ['cluster']);
+  for (const [cluster, { state: overall, checks }] of Object.entries(state.readiness ?? {})) {
+    ready.set({ cluster }, SEVERITY[overall]);
+    for (const { what, at, seconds: duration, freeBytes } of checks) {
+      result.set({ cluster, what }, SEVERITY[worst(checks.filter((one) => one.what === what))]);
+      if (at !== undefined)
+        (what === 'rehearsal' ? rehearsed : restorable).set({ cluster }, Date.parse(at) / 1000);
+      if (duration !== undefined) took.set({ cluster }, duration);
+      if (freeBytes !== undefined) free.set({ cluster }, freeBytes);
     }
   }
   gauge(

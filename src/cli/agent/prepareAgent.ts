@@ -10,9 +10,11 @@ import type { Cli } from '../cli';
 import { secretLookup } from '../secrets';
 import { agentLog } from './agentLog';
 import { systemClock } from '../../app/agent/systemClock';
+import type { RunnerKind } from '../../vault/runners';
 
 export interface PreparedAgent {
-  parts: AgentParts;
+  /** @param runner recorded in the vault, for `doctor` */
+  parts: (runner: RunnerKind) => AgentParts;
   configuration: AgentConfiguration;
   /** The configuration file, absolute. */
   file: string;
@@ -47,20 +49,26 @@ export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
       }
     },
   };
-  const work = createAgentWork({
+  const options = {
     configuration,
     operations: await cli.services.operations('agent', file),
     lookup,
     clock: systemClock,
     log,
-  });
+  };
   const tells = createHooks({ configuration, lookup, env: cli.terminal.env, log, signal });
   return {
-    parts: { work, tells, clock: systemClock, log, random: Math.random },
+    parts: (runner) => ({
+      work: createAgentWork({ ...options, runner }),
+      tells,
+      clock: systemClock,
+      log,
+      random: Math.random,
+    }),
     configuration,
     file,
     async tellMissingSecrets() {
-      for (const { key, name } of await work.clusters()) {
+      for (const { key, name } of await configuration.clusters()) {
         const config = configuration.find(key);
         if (config === undefined) continue;
         for (const { message, next } of await missingSecrets(config, lookup)) {

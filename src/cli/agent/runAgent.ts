@@ -13,6 +13,11 @@ import type { PreparedAgent } from './prepareAgent';
 import { loadWhole, programFile, ProgramWatch } from './program';
 import { startServer } from './server';
 import { counted } from '../../text/figures';
+import type { ClusterConfig } from '../../core/config/parse';
+import { askClusters } from '../askClusters';
+import { checkBackups, type Check } from '../checkBackups';
+import { checkVault } from '../checkVault';
+import { ReadinessWatch } from './readiness';
 
 /** How often the configuration file is looked at (ms). */
 const LOOK_MS = 2_000;
@@ -24,20 +29,42 @@ const LOOK_MS = 2_000;
  * @throws `agent.addressInUse`, `agent.notListening`
  */
 export async function runAgent(
-  { parts, file, ...prepared }: PreparedAgent,
+  { file, ...prepared }: PreparedAgent,
   cli: Cli,
   listen: ListenAddress | undefined,
 ): Promise<void> {
+  const parts = prepared.parts('agent');
   const { log, clock } = parts;
   const script = await programFile();
   await loadWhole(script);
   const agent = createAgent(parts);
   const program = new ProgramWatch(script, parts, () => parts.work.clusters());
-  const state = () => ({ ...agent.state(), ...program.state() });
+  const readiness = new ReadinessWatch(
+    () =>
+      listen
+        ? agent.state().clusters.flatMap(({ key }) => prepared.configuration.find(key) ?? [])
+        : [],
+    async function* (vault, clusters) {
+      // The connection of a cluster with an invalid configuration is not known: a default address must not be used.
+      const unread = (await prepared.configuration.clusters()).filter((one) => one.unread);
+      yield* checksOf(
+        cli,
+        vault,
+        clusters.filter(({ name }) => !unread.some((one) => one.name === name)),
+      );
+    },
+    (error) => log.debug(`The checks did not finish: ${toErrorInfo(error).message}`),
+  );
+  const state = () => ({
+    ...agent.state(),
+    ...program.state(),
+    readiness: readiness.state(clock.now()),
+  });
   const server = listen && (await startServer({ listen, state, clock, log }));
   const forgetHangUp = cli.services.onHangUp(() => {
     log.info('SIGHUP: reading the configuration again.');
     agent.wake();
+    readiness.refresh();
   });
   const wake = () => agent.wake();
   watchFile(file, { interval: LOOK_MS, persistent: false }, wake);
@@ -55,6 +82,7 @@ export async function runAgent(
     log.info('The agent has stopped.');
   } finally {
     program.end();
+    readiness.end();
     unwatchFile(file, wake);
     forgetHangUp();
     await server?.close();
@@ -93,4 +121,24 @@ function policyText({ policy: { schedules = [], verify } }: AgentCluster): strin
     kept.length === 0 ? 'no schedules' : `keeps ${kept.join(', ')}`,
     ...(verify === undefined ? [] : [`verifies ${rhythmText(verify.every)}`]),
   ].join(', ');
+}
+
+/** The checks of `doctor`, one cluster at a time, without questions, progress or repeated warnings. */
+async function* checksOf(
+  cli: Cli,
+  vault: string,
+  clusters: ClusterConfig[],
+): AsyncIterable<[string, Check[]]> {
+  const debug = (message: string) => cli.context.log.debug(message);
+  const log = { debug, info: debug, warn: debug, error: debug };
+  const quiet = {
+    ...cli,
+    interactive: false,
+    context: { ...cli.context, log, progress: () => undefined },
+  };
+  const ofVault = await checkVault(quiet, vault, clusters);
+  for (const cluster of clusters) {
+    const [answer = {}] = await askClusters(quiet, [cluster], 10);
+    yield [cluster.name, [...ofVault, ...(await checkBackups(quiet, cluster, answer))]];
+  }
 }

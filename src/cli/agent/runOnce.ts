@@ -21,7 +21,8 @@ const GOOD: ReadonlySet<AgentEvent['kind']> = new Set([
  *
  * @throws `agent.runsFailed` where anything that was due is not done, or a check found a damaged backup; `core.cancelled`
  */
-export async function runOnce({ parts, ...prepared }: PreparedAgent, cli: Cli): Promise<void> {
+export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> {
+  const parts = prepared.parts('once');
   const { tells, log } = parts;
   const told: AgentEvent[] = [];
   const agent = createAgent({

@@ -2,7 +2,7 @@ import { createServer } from 'node:http';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { agentErrors } from '../../core/agent/problem';
-import type { AgentState } from '../../core/agent/ports';
+import type { ReportedState } from './readiness';
 import type { Clock, Log } from '../../core/ports';
 import { health } from './health';
 import { addressText, isHostAllowed } from './listen';
@@ -10,7 +10,7 @@ import type { ListenAddress } from './listen';
 
 export interface ServerOptions {
   listen: ListenAddress;
-  state: () => AgentState;
+  state: () => ReportedState;
   clock: Clock;
   log: Log;
 }

@@ -10,6 +10,9 @@ import { startShop } from '../../support/swarm/shopWindow';
 import { shapes } from './shapes';
 import { Workplace } from './support';
 import { followDisasterRecovery } from './pages';
+import { recordLabel } from '../../../src/systems/swarm/pause/records';
+import { fix, reported } from '../agent/reported';
+import { startAgent } from '../agent/runningAgent';
 
 interface RestoreDocument {
   plan: RestorePlan;
@@ -210,6 +213,46 @@ describe('The command line against a real swarm', function () {
     assert.ok(services.includes('queue_before') && services.includes('shop_queue'));
     const env = await docker('service', 'inspect', 'shop_queue');
     assert.match(env, /LOCAL=1/);
+  });
+
+  it('reports a container that a crash left paused, with the command that resumes it', async () => {
+    const own = new Workplace(join(folder.path, 'crashed'));
+    await own.configure({
+      prod: { system: 'swarm', host: empty.host, policy: { manualCount: 3 } },
+    });
+    const agent = startAgent(own);
+    try {
+      const container = await empty.docker(
+        'run',
+        '-d',
+        '--network=none',
+        '--name=left',
+        'shell:1',
+        'sleep',
+        '600',
+      );
+      await agent.says(/prod: no schedules/);
+      await reported(own, agent, { leftovers: 'ok' });
+      const since = new Date(0).toISOString();
+      const label = recordLabel({
+        since,
+        until: since,
+        containers: [{ id: container.trim(), name: 'left' }],
+      });
+      await empty.docker(
+        'create',
+        '--label',
+        Object.entries(label).flat().join('='),
+        'shell:1',
+        'true',
+      );
+      await empty.docker('pause', 'left');
+      await fix(own, (await reported(own, agent, { leftovers: 'bad' }))('leftovers'));
+      assert.match(await empty.docker('inspect', '-f', '{{.State.Status}}', 'left'), /running/);
+    } finally {
+      await agent.end('SIGKILL');
+      await empty.docker('rm', '-f', 'left');
+    }
   });
 
   it('refuses what the backup does not have, and finds nothing left undone', async () => {

@@ -57,3 +57,20 @@ describe('doctor, on whether a cluster could be restored today', () => {
     assert.match(lineOf(failed.out, 'rehearsal'), /^BAD .*failed .*A key is missing/);
   });
 });
+
+describe('doctor, on the cluster', () => {
+  const status = (health: 'healthy' | 'noLeader') => () =>
+    Promise.resolve({ health, servers: [], warnings: [] });
+
+  it('suggests recover if there is no leader', async () => {
+    const config = { clusters: [cluster({ system: 'parted' })] };
+    const { out } = await run(['doctor'], { config, operations: { status: status('noLeader') } });
+    assert.match(out, /^BAD .*connection.*\n.*"cluster-backup recover prod"/m);
+  });
+
+  it('reports a platform without backups', async () => {
+    const config = { clusters: [cluster({ system: 'platform' })] };
+    const operations = { status: status('healthy'), policyBackups: () => Promise.resolve([]) };
+    assert.match((await run(['doctor'], { config, operations })).out, /^BAD .*no usable backup/m);
+  });
+});

@@ -1,0 +1,84 @@
+import type { AgentState } from '../../core/agent/ports';
+import type { ClusterConfig } from '../../core/config/parse';
+import type { Check } from '../checkBackups';
+
+const EVERY_MS = 5 * 60_000;
+/** An older result no longer counts, e.g. because the next check hangs in a dead share. */
+const VALID_MS = 3 * EVERY_MS;
+export const SEVERITY = { ok: 0, warning: 1, bad: 2, unknown: 3 };
+
+/** The checks of `doctor` for a cluster, without their texts: these contain paths and addresses. */
+export interface Readiness {
+  state: keyof typeof SEVERITY;
+  checked?: string;
+  checks: Omit<Check, 'of' | 'message' | 'next'>[];
+}
+
+export type ReportedState = AgentState & { readiness?: Record<string, Readiness> };
+
+/** The worst state of some checks. */
+export function worst(checks: Readiness['checks']): Check['state'] {
+  return (
+    (['bad', 'warning'] as const).find((one) => checks.some(({ state }) => state === one)) ?? 'ok'
+  );
+}
+
+/** Runs the checks in the background. Neither a request nor a backup waits for them. */
+export class ReadinessWatch {
+  private readonly results = new Map<string, Required<Readiness>>();
+  private readonly busy = new Set<string>();
+  // The backups that are due at the start come first.
+  private timer = setTimeout(() => this.refresh(), 60_000).unref();
+
+  /** @param check yields the checks of each of the clusters, which share one vault */
+  constructor(
+    private readonly clusters: () => ClusterConfig[],
+    private readonly check: (
+      vault: string,
+      clusters: ClusterConfig[],
+    ) => AsyncIterable<[string, Check[]]>,
+    private readonly failed: (error: unknown) => void,
+  ) {}
+
+  state(now: Date): Record<string, Readiness> {
+    return Object.fromEntries(
+      this.clusters().map(({ name }): [string, Readiness] => {
+        const found = this.results.get(name);
+        const isValid = found !== undefined && now.getTime() - Date.parse(found.checked) < VALID_MS;
+        return [name, isValid ? found : { state: 'unknown', checks: [] }];
+      }),
+    );
+  }
+
+  refresh(): void {
+    this.end();
+    this.timer = setTimeout(() => this.refresh(), EVERY_MS).unref();
+    for (const { vault } of this.clusters()) {
+      if (this.busy.has(vault)) continue;
+      this.busy.add(vault);
+      void this.round(vault)
+        .catch(this.failed)
+        .finally(() => this.busy.delete(vault));
+    }
+  }
+
+  end(): void {
+    clearTimeout(this.timer);
+  }
+
+  private async round(vault: string): Promise<void> {
+    const clusters = this.clusters().filter((one) => one.vault === vault);
+    for await (const [name, found] of this.check(vault, clusters)) {
+      const checks = found.map(({ what, state, backup, at, seconds, freeBytes, runner }) => ({
+        what,
+        state,
+        backup,
+        at,
+        seconds,
+        freeBytes,
+        runner,
+      }));
+      this.results.set(name, { state: worst(checks), checked: new Date().toISOString(), checks });
+    }
+  }
+}

@@ -1,0 +1,89 @@
+import type { ClusterConfig } from '../core/config/parse';
+import { placeText } from '../core/copyAddress';
+import { throwIfCancelled, toErrorInfo } from '../core/errors';
+import type { Backup } from '../core/model';
+import type { Vault } from '../core/ports';
+import { isComplete } from '../core/recoverySheet';
+import { ageText, counted } from '../text/figures';
+import type { Finding } from './checkBackups';
+import { withCopies } from './checkCopies';
+import type { Cli } from './cli';
+import { resolvedDecryption } from './secrets';
+
+/** Testing a passphrase is slow by design. */
+const MOST_TRIES = 20;
+
+/** The newest complete, intact backup that opens here: in the vault, or else in a copy. */
+export async function checkRestore(cli: Cli, cluster: ClusterConfig): Promise<Finding> {
+  const failures: Finding[] = [];
+  for (const { to } of [{ to: undefined }, ...(cluster.policy?.copies ?? [])]) {
+    const where = to === undefined ? 'the vault' : placeText(to);
+    const look = (vault: Vault) => newestIn(cli, cluster, vault, where);
+    try {
+      const found = await (to === undefined
+        ? cli.services.openVault(cluster.vault, cli.context.log).then(look)
+        : withCopies(cli, to, look));
+      if (found?.backup !== undefined) return found;
+      if (found !== undefined) failures.push(found);
+    } catch (error) {
+      const { message, next } = toErrorInfo(error);
+      failures.push({
+        state: 'bad',
+        message: `The backups in ${where} are not known: ${message}`,
+        next,
+      });
+    }
+  }
+  const next = `Run "cluster-backup create ${cluster.name}".`;
+  return failures[0] ?? { state: 'bad', message: 'No complete and intact backup was found.', next };
+}
+
+async function newestIn(
+  cli: Cli,
+  cluster: ClusterConfig,
+  vault: Vault,
+  where: string,
+): Promise<Finding | undefined> {
+  const { name, encryption } = cluster;
+  const backups = (await vault.list(name)).filter(isComplete).slice(0, MOST_TRIES);
+  const now = cli.services.clock.now();
+  let closed: { message: string; next: string } | undefined;
+  for (const backup of backups) {
+    throwIfCancelled(cli.context.signal);
+    const error = await open(cli, cluster, vault, backup).then(() => undefined, toErrorInfo);
+    closed ??= error;
+    if (error !== undefined) continue;
+    const { id, created, verification } = backup.manifest;
+    const verified = verification ? `verified ${ageText(verification.at, now)}` : 'never verified';
+    const newer = closed ? ` A newer backup does not open: ${closed.message}` : '';
+    const message = `The newest intact backup that opens here is ${id} in ${where}, made ${ageText(created, now)} and ${verified}.${newer}`;
+    const next = closed?.next ?? (verification ? undefined : `Run "cluster-backup verify ${id}".`);
+    return { state: next === undefined ? 'ok' : 'warning', message, next, backup: id, at: created };
+  }
+  if (closed === undefined) return undefined;
+  const message = `No backup opens here (tried the newest ${counted(backups.length, 'backup')} in ${where}): ${closed.message}`;
+  // Keeping the private key on another machine is good practice.
+  if (
+    encryption !== 'none' &&
+    'publicKeys' in encryption &&
+    encryption.privateKeyFile === undefined
+  ) {
+    const next =
+      'Run "cluster-backup doctor" on the machine with the private key, or set "privateKeyFile".';
+    return { state: 'warning', message, next };
+  }
+  return { state: 'bad', message, next: closed.next };
+}
+
+/** Decrypts only the beginning. */
+async function open(cli: Cli, cluster: ClusterConfig, vault: Vault, backup: Backup): Promise<void> {
+  if (backup.manifest.encryption.kind === 'none') return;
+  const secrets = await resolvedDecryption({ ...cli, interactive: false }, cluster);
+  const opener = await (await import('../app/parts')).encryptor();
+  const stream = (await vault.read(backup)).on('error', () => undefined);
+  try {
+    (await opener.decrypt(stream, secrets)).on('error', () => undefined).destroy();
+  } finally {
+    stream.destroy();
+  }
+}

@@ -1,0 +1,98 @@
+import { dirname, join } from 'node:path';
+import type { ClusterConfig } from '../core/config/parse';
+import { policyKey } from '../core/policy/effective';
+import type { PolicyBackup } from '../core/policy/policyBackup';
+import { dueOf } from '../core/schedule/planned';
+import { ageText, counted } from '../text/figures';
+import type { Finding } from './checkBackups';
+import type { Cli } from './cli';
+import { resolved } from './secrets';
+
+const RUNNERS = { agent: 'the agent', editor: 'the editor', once: '"agent --once"' };
+
+/** What runs the schedules, on any machine that shares the vault. */
+export async function checkSchedules(
+  cli: Cli,
+  cluster: ClusterConfig,
+  listed: Promise<PolicyBackup[]>,
+): Promise<Finding[]> {
+  const { vault, name, policy } = cluster;
+  if (policy?.schedules === undefined) return [];
+  const backups = await listed;
+  const now = cli.services.clock.now();
+  const runners = await (await import('../vault/runners')).readRunners(join(vault, name), now);
+  const scheduled = backups.filter((one) => one.scheduled);
+  const isOnTime = (some: PolicyBackup[]) =>
+    some.length > 0 && dueOf(policy, policyKey(cluster), some, now)?.missedSince === undefined;
+  // Cron counts for as long as a backup made at its last run would be on time.
+  const isRecent = (created: number) =>
+    isOnTime(backups.slice(0, 1).map((one) => ({ ...one, created })));
+  const active = runners.find(
+    ({ kind, at, isRunning }) => isRunning || (kind === 'once' && isRecent(at)),
+  );
+  const last = active ?? runners[0];
+  const who = last
+    ? `${RUNNERS[last.kind]} on ${last.host}, last seen ${ageText(last.at, now)}`
+    : '';
+  if (active)
+    return [{ state: 'ok', message: `The schedules are run by ${who}.`, runner: active.kind }];
+  const next =
+    'Run "cluster-backup agent". To keep it running, install the service that "cluster-backup agent unit systemd" prints.';
+  // A runner makes backups for up to a minute after its last note.
+  if (isOnTime(scheduled.filter(({ created }) => created > (last?.at ?? 0) + 120_000))) {
+    const message =
+      'It is not known what runs the schedules: the backups are on time, but the vault has no record of what makes them. Earlier releases write no such record.';
+    return [
+      { state: 'warning', message, next: `Update the agent, if there is one. Otherwise: ${next}` },
+    ];
+  }
+  const message = `Nothing runs the schedules.${last ? ` They were run by ${who}.` : ''}`;
+  return [{ state: 'warning', message, next, runner: 'none' }];
+}
+
+/** What interrupted runs have left in the cluster. Changes nothing. */
+export async function checkInterrupted(
+  cli: Cli,
+  cluster: ClusterConfig,
+  isReached: boolean,
+): Promise<Finding> {
+  if (!isReached) {
+    const message =
+      "It is not known whether a crash left something in the cluster, because the cluster can't be reached.";
+    return { state: 'warning', message, next: 'Fix the connection first.' };
+  }
+  const { services, context, terminal } = cli;
+  const { withParts } = await import('../app/parts');
+  const { activities, state } = await services.folders();
+  const options = {
+    activities,
+    state,
+    by: await services.owner(),
+    from: dirname(cluster.file),
+    env: terminal.env,
+  };
+  const ready = await resolved(cli, cluster, { ask: false });
+  const left = await withParts(
+    ready,
+    options,
+    context.log,
+    async ({ adapter }) => (await adapter.interrupted?.()) ?? [],
+  );
+  if (left.length === 0) return { state: 'ok', message: 'No interrupted run was found.' };
+  const message = `An interrupted run left: ${left.join('; ')}`;
+  return { state: 'bad', message, next: `Run "cluster-backup resume ${cluster.name}".` };
+}
+
+/** What interrupted runs have left in the vault. Changes nothing. */
+export async function checkUnfinished({ vault, name }: ClusterConfig): Promise<Finding[]> {
+  const files = await (await import('../vault/recover')).unfinishedFiles(join(vault, name));
+  if (files.length === 0) return [];
+  const message = `A crash left ${counted(files.length, 'unfinished file')} in the vault.`;
+  return [
+    {
+      state: 'warning',
+      message,
+      next: `Run "cluster-backup create ${name}": each backup cleans up first.`,
+    },
+  ];
+}

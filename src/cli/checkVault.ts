@@ -1,0 +1,76 @@
+import { statfs } from 'node:fs/promises';
+import type { ClusterConfig } from '../core/config/parse';
+import { toErrorInfo } from '../core/errors';
+import type { Backup } from '../core/model';
+import { bytesText, counted } from '../text/figures';
+import type { Check } from './checkBackups';
+import type { Cli } from './cli';
+import { containerVault } from './containerVault';
+
+/** Whether a vault can be read and written, and its free space. */
+export async function checkVault(
+  cli: Cli,
+  folder: string,
+  clusters: readonly ClusterConfig[],
+): Promise<Check[]> {
+  const checks: Check[] = [];
+  const lost = await Promise.all(clusters.map((one) => containerVault(cli.terminal, one)));
+  for (const one of lost.filter((found) => found !== undefined).slice(0, 1)) {
+    checks.push({ of: folder, what: 'vault', state: 'warning', ...one });
+  }
+  try {
+    const vault = await cli.services.openVault(folder, cli.context.log);
+    const backups = await vault.list();
+    checks.push(await roomFor(folder, backups));
+    await vault.mustBeWritable();
+    const missing = backups.filter(({ state }) => state === 'missing').length;
+    const problems = vault.problems();
+    const facts = [
+      counted(backups.length, 'backup'),
+      ...(missing === 0 ? [] : [`${missing} with a missing file`]),
+      ...(problems.length === 0 ? [] : [`${problems.length} more that can't be read`]),
+    ];
+    const next =
+      problems[0]?.error.next ??
+      (missing === 0
+        ? undefined
+        : 'Restore the missing files, or delete these backups from the list. To see them, run "cluster-backup list".');
+    checks.push({
+      of: folder,
+      what: 'vault',
+      state: next === undefined ? 'ok' : 'warning',
+      message: [
+        `${facts.join(', ')}.`,
+        ...problems.slice(0, 1).map(({ error }) => error.message),
+      ].join(' '),
+      ...(next === undefined ? {} : { next }),
+    });
+  } catch (error) {
+    const { message, next } = toErrorInfo(error);
+    checks.push({ of: folder, what: 'vault', state: 'bad', message, next });
+  }
+  return checks;
+}
+
+/** Whether the disk has room for one more backup of each cluster. */
+async function roomFor(folder: string, backups: readonly Backup[]): Promise<Check> {
+  const newest = new Map<string, number>();
+  for (const { manifest } of backups) {
+    if (!newest.has(manifest.cluster)) newest.set(manifest.cluster, manifest.bytes);
+  }
+  const needed = [...newest.values()].reduce((sum, bytes) => sum + bytes, 0);
+  const disk = await statfs(folder).catch(() => undefined);
+  const check = { of: folder, what: 'space' as const };
+  if (disk === undefined || disk.blocks === 0) {
+    const why = disk
+      ? 'the share does not report its size'
+      : "the folder does not exist yet or can't be read";
+    return { ...check, state: 'warning', message: `The free space is not known, because ${why}.` };
+  }
+  const freeBytes = disk.bavail * disk.bsize;
+  const message = `The disk has ${bytesText(freeBytes)} left, and the next backups need about ${bytesText(needed)}.`;
+  if (freeBytes > needed) return { ...check, state: 'ok', message, freeBytes };
+  const next =
+    'Free up space there, or keep fewer backups ("policy") and run "cluster-backup prune --all".';
+  return { ...check, state: 'bad', message, next, freeBytes };
+}

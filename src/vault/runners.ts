@@ -1,0 +1,49 @@
+import { constants } from 'node:fs';
+import { open } from './patient';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { errnoOf } from './errors';
+import { SERVED } from './names';
+import { newOwner, ownerHasEnded, ownerSchema } from './process';
+import { readText } from './smallFile';
+
+const KINDS = ['agent', 'editor', 'once'] as const;
+/** What runs the schedules of a cluster; `once` is `agent --once`. */
+export type RunnerKind = (typeof KINDS)[number];
+
+const noteSchema = ownerSchema.extend({ at: z.iso.datetime() });
+/** A note is renewed once a minute; the rest allows for clocks that differ. */
+const STALE_MS = 5 * 60_000;
+
+// All releases ignore files whose names start like this.
+const pathOf = (folder: string, kind: RunnerKind) => join(folder, `${SERVED}.${kind}`);
+
+/** Records that this process runs a cluster's schedules. Creates no folder: the share may not be mounted. */
+export async function noteRunner(folder: string, kind: RunnerKind, now: Date): Promise<void> {
+  const { O_WRONLY, O_CREAT, O_NOFOLLOW, O_NONBLOCK } = constants;
+  const flags = O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK;
+  const file = await open(pathOf(folder, kind), flags, 0o600);
+  try {
+    // In place and at a fixed length: after a rename, every watcher would list the vault again.
+    await file.writeFile(JSON.stringify({ ...newOwner(), at: now }).padEnd(1024));
+  } finally {
+    await file.close();
+  }
+}
+
+/** What has run the schedules of the cluster in this folder, newest first. Throws if a note can't be read. */
+export async function readRunners(folder: string, now: Date) {
+  const found = [];
+  for (const kind of KINDS) {
+    try {
+      const note = noteSchema.parse(JSON.parse(await readText(pathOf(folder, kind))));
+      const at = Date.parse(note.at);
+      const isRunning = kind !== 'once' && now.getTime() - at < STALE_MS && !ownerHasEnded(note);
+      found.push({ kind, host: note.host, at, isRunning });
+    } catch (error) {
+      // A full disk or a crash leaves an empty note.
+      if (errnoOf(error) !== 'ENOENT' && !(error instanceof SyntaxError)) throw error;
+    }
+  }
+  return found.sort((a, b) => b.at - a.at);
+}
