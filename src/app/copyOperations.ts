@@ -69,15 +69,18 @@ export function createCopyOperations({ record }: Place): CopyOperations {
       ),
 
     async firstCopies({ cluster, locations }, { log, signal }) {
+      let empty;
       for (const at of locations) {
         try {
-          return { at, backups: await (await openVault(at, log)).list(cluster) };
+          const found = { at, backups: await (await openVault(at, log)).list(cluster) };
+          if (found.backups.length > 0) return found;
+          empty ??= found;
         } catch (error) {
           throwIfCancelled(signal);
           log.warn(`Copies at ${placeText(at)} were not searched: ${toErrorInfo(error).message}`);
         }
       }
-      return undefined;
+      return empty;
     },
   };
 }

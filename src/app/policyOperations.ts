@@ -68,8 +68,6 @@ export interface PolicyOperations {
       since: string;
       mode?: string | undefined;
       scope?: BackupScope | undefined;
-      /** As in `BackupOptions`. */
-      knownPassphrase?: boolean | undefined;
       /** Called under the lock, once it is certain that one is to be made; where it throws, none is. */
       before?: ((signal: AbortSignal) => Promise<void>) | undefined;
     },

@@ -104,9 +104,7 @@ function threaded(services: AgentServices): AgentOperations {
   return {
     scheduledBackup: async (p, c) => {
       await refuseUnapproved(services, p.cluster, p.scope);
-      // It was tested when it was entered.
-      const run = { ...p, knownPassphrase: true };
-      return owned(c, (activityId, o) => client.call('scheduledBackup', { ...run, activityId }, o));
+      return owned(c, (activityId, o) => client.call('scheduledBackup', { ...p, activityId }, o));
     },
     prune: (p, c) => owned(c, (activityId, o) => client.call('prune', { ...p, activityId }, o)),
     scheduledCheck: (p, c) =>

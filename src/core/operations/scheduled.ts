@@ -26,8 +26,6 @@ export interface ScheduledRun {
   since: string;
   mode?: string | undefined;
   scope?: BackupScope | undefined;
-  /** As in `BackupOptions`. */
-  knownPassphrase?: boolean | undefined;
   /** Called under the lock, before anything is asked of the cluster; where it throws, no backup is made. */
   before?: ((signal: AbortSignal) => Promise<void>) | undefined;
 }
@@ -83,7 +81,7 @@ export async function scheduledBackup(
     const backup = await record({ ...context, signal }, async (c) => {
       await run.before?.(c.signal);
       await finishInterrupted(parts, c);
-      if (run.knownPassphrase !== true) await newestOpens(parts);
+      await newestOpens(parts);
       await refuseUnattended(parts, request, c);
       return { id: await make(parts, { ...run, ...request }, c) };
     });

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { Log } from './log';
 import { MissingPart } from './missing';
@@ -20,7 +21,7 @@ export async function ensureDebianPackage(
   program: string,
   log: Log,
 ): Promise<string> {
-  const found = findOnPath(program);
+  const found = locate(program);
   if (found !== undefined) return found;
   // One after the other: the package tool holds a lock.
   const turn = queue.then(() => install(packageName, program, log));
@@ -29,7 +30,7 @@ export async function ensureDebianPackage(
 }
 
 async function install(packageName: string, program: string, log: Log): Promise<string> {
-  const there = findOnPath(program);
+  const there = locate(program);
   if (there !== undefined) return there;
   if (!(await isDebian())) {
     throw new MissingPart(program, `Install ${program} so that it is on PATH.`);
@@ -54,9 +55,14 @@ async function install(packageName: string, program: string, log: Log): Promise<
       `Debian's ${packageName} could not be installed: ${String(error)}`,
     );
   }
-  const installed = findOnPath(program);
+  const installed = locate(program);
   if (installed === undefined) {
     throw new MissingPart(program, `Debian's ${packageName} does not hold it.`);
   }
   return installed;
+}
+
+/** A library has no program: it is named by an absolute path instead. */
+function locate(program: string): string | undefined {
+  return program.startsWith('/') ? [program].find(existsSync) : findOnPath(program);
 }

@@ -46,7 +46,7 @@ export async function runPrinted(
 
 interface Disaster {
   folder: string;
-  cluster: { system: 'consul'; address: string } | { system: 'swarm'; host: string };
+  cluster: { system: 'consul'; address: string } | { system: 'swarm' | 'ucp'; host: string };
   /** Address of an empty location. */
   copies: string;
   env?: Record<string, string>;
@@ -86,7 +86,11 @@ export async function followDisasterRecovery(disaster: Disaster): Promise<void> 
   const [title, example, address] =
     cluster.system === 'consul'
       ? (['Consul', 'http://10.0.0.1:8500', cluster.address] as const)
-      : (['Docker Swarm', 'ssh://root@10.0.0.1', cluster.host] as const);
+      : ([
+          cluster.system === 'ucp' ? 'UCP and MKE' : 'Docker Swarm',
+          'ssh://root@10.0.0.1',
+          cluster.host,
+        ] as const);
   await runPrinted(bare, [...others, ...(await below(title))], { COPY: copy, [example]: address });
   await assertRestored();
 }

@@ -10,6 +10,9 @@ import { context, refused, save, Station } from './support';
 import { callsIn, runPrinted, sectionOf } from '../cli/pages';
 import { Workplace } from '../cli/support';
 import { waitFor } from '../../../src/sandbox/parts/wait';
+import { ensureDebianPackage } from '../../../src/sandbox/parts/debian';
+import { ensureGpg } from '../../../src/sandbox/parts/gpg';
+import { silent } from '../../../src/sandbox/parts/log';
 
 const run = promisify(execFile);
 const PAGE = join(__dirname, '../../../../docs/swarm-recovery.md');
@@ -63,7 +66,11 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
         await engine.stopDaemon();
         await engine.startDaemon();
       } else {
-        const env = { ...process.env, PATH: `${engine.folder}/programs:${process.env['PATH']}` };
+        const env = {
+          ...process.env,
+          GNUPGHOME: engine.folder,
+          PATH: `${engine.folder}/programs:${process.env['PATH']}`,
+        };
         const script = `umask 022; ${line}`;
         const give = () => run('sh', ['-ec', script], { cwd: engine.folder, env });
         for (let isDone = false; !isDone;) {
@@ -108,9 +115,11 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     const page = await readFile(PAGE, 'utf8');
     const inline = (command: string) => {
       assert.ok(page.includes(`\`${command}\``), command);
-      return follow(command, '');
+      return follow(command.replace('NODE', 'node1'), '');
     };
     await inline('docker swarm join-token --rotate worker');
+    await inline('docker swarm join-token --rotate manager');
+    await inline('docker node update --label-add KEY=VALUE NODE');
     assert.match(await inline('docker swarm join-token manager'), /docker swarm join --token/);
     const key = /SWMKEY\S+/.exec(await inline('docker swarm update --autolock=true'))?.[0] ?? '';
     const head = await commandsBehind('where autolock is on:');
@@ -134,6 +143,19 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
       calls.filter((call) => !rebuilds(call)),
     );
     await assert.rejects(runPrinted(at, calls.filter(rebuilds)), /quorum/i);
+
+    for (const name of ['cryptography', 'nacl']) {
+      assert.ok(page.includes(`python3-${name}`));
+      await ensureDebianPackage(
+        `python3-${name}`,
+        `/usr/lib/python3/dist-packages/${name}`,
+        silent,
+      );
+    }
+    await writeFile(join(engine.folder, 'open.py'), /```python\n([^]*?)```/.exec(page)?.[1] ?? '');
+    // Without a terminal, the script reads the key from its input.
+    const open = `echo ${key} | setsid -w /usr/bin/python3 open.py /var/lib/docker/swarm/certificates/swarm-node.key`;
+    await follow(`systemctl stop docker\n${open}\nsystemctl start docker`, '');
     await inline('docker swarm update --autolock=false');
     assert.equal(await id(), swarm);
   });
@@ -187,6 +209,17 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     // What the error says is what it takes.
     await engine.stopDaemon();
     const swarmFolder = join(engine.dataRoot, 'swarm');
+    await ensureGpg();
+    const gpgSettings = 'batch\nno-autostart\npinentry-mode loopback\npassphrase for-tests\n';
+    await writeFile(join(engine.folder, 'gpg.conf'), gpgSettings);
+    const { createMessage, encrypt } = await import('openpgp');
+    const message = await createMessage({ binary: new Uint8Array(saved.bytes) });
+    await writeFile(
+      file,
+      (await encrypt({ message, passwords: ['for-tests'], format: 'binary' })) as Uint8Array,
+    );
+    // The state that is backed up below comes out of the encrypted file.
+    await follow(`rm -r ${swarmFolder}/*\n${await commandsBehind('An encrypted one')}`, file);
     const adapter = station.adapter({ host: engine.host, swarmFolder });
     const whole = { parts: ['definitions', 'volumes', 'raft'] };
     const error = await refused(

@@ -11,6 +11,7 @@ import { volumeSums } from '../../support/ucp/restoreSite';
 import { testContext } from '../../unit/systems/shared/context';
 import { UcpSite } from './site';
 import { stored } from '../../support/made';
+import { followDisasterRecovery } from '../cli/pages';
 
 const VERSION = '3.2.6';
 const PASSPHRASE = 'correct horse battery';
@@ -31,7 +32,7 @@ describe('A restore of UCP by hand, as docs/ucp.md has it', function () {
     await engine.stop();
   });
 
-  it('takes the product away, and brings all of it back', async () => {
+  it('takes the product away, and brings all of it back; also by docs/disaster-recovery.md', async () => {
     const page = await readFile(join(repositoryRoot, 'docs', 'ucp.md'), 'utf8');
     const section = page.split(/^### /m).find((text) => text.startsWith('Without us\n')) ?? '';
     const blocks = [...section.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block = '']) => block);
@@ -62,10 +63,17 @@ describe('A restore of UCP by hand, as docs/ucp.md has it', function () {
       await follow(uninstall);
       assert.equal(await isUcpInstalled(engine), false);
       await follow(restore.replace('prod.ucp.tar.gpg', path));
+      assert.equal(await volumeSums(engine), sums);
+      await followDisasterRecovery({
+        folder: join(engine.folder, 'page'),
+        cluster: { system: 'ucp', host: engine.host },
+        copies: join(engine.folder, 'copies'),
+        lose: () => follow(uninstall),
+        assertRestored: async () => assert.equal(await volumeSums(engine), sums),
+      });
     } finally {
       await run('gpgconf', ['--kill', 'all'], { env }).catch(() => undefined);
     }
-    assert.equal(await volumeSums(engine), sums);
     assert.ok(!(await readdir(folder)).includes('backup.tar'));
   });
 });
