@@ -154,9 +154,11 @@ export async function fileSource(path: string): Promise<StoredSource> {
   async function* read() {
     yield* atMinimumRate<Buffer>(path, createReadStream(path, { highWaterMark: READ_BYTES }));
   }
+  const manifest = await manifestBeside(path);
   return {
     name: basename(path),
     size,
+    manifest: manifest?.bytes === size ? manifest : undefined,
     open: () => Promise.resolve(Readable.from(read(), { highWaterMark: 1 })),
   };
 }

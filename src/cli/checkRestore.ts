@@ -5,7 +5,7 @@ import type { Backup } from '../core/model';
 import type { Vault } from '../core/ports';
 import { isComplete } from '../core/recoverySheet';
 import { ageText, counted } from '../text/figures';
-import type { Finding } from './checkBackups';
+import type { Check, Finding } from './checkBackups';
 import { withCopies } from './checkCopies';
 import type { Cli } from './cli';
 import { resolvedDecryption } from './secrets';
@@ -36,6 +36,43 @@ export async function checkRestore(cli: Cli, cluster: ClusterConfig): Promise<Fi
   }
   const next = `Run "cluster-backup create ${cluster.name}".`;
   return failures[0] ?? { state: 'bad', message: 'No complete and intact backup was found.', next };
+}
+
+/**
+ * Compares the newest complete backups with their checksums until one matches, and records damage for the other checks. The
+ * agent leaves this to the policy's `verify`: it would read whole backups every few minutes.
+ */
+export async function findDamage(
+  { services, context }: Cli,
+  cluster: ClusterConfig,
+): Promise<Check[]> {
+  const { damagedAt, damageOf } = await import('../core/operations/verify');
+  const vault = await services.openVault(cluster.vault, context.log);
+  const next = `Check the disk of the vault, then run "cluster-backup create ${cluster.name}".`;
+  const checks: Check[] = [];
+  // The check of the vault reports why it can't be listed.
+  const backups = await vault.list(cluster.name).catch(() => []);
+  for (const backup of backups.filter(isComplete).slice(0, MOST_TRIES)) {
+    const { id, file, bytes, verification: last } = backup.manifest;
+    // Another program may have written an imported file again: `verify` tells that from damage.
+    if (last === undefined && backup.manifest.origin.kind === 'adopted') break;
+    const source = { name: file, size: bytes, backup, open: () => vault.read(backup) };
+    const problem = await damageOf(source, `Verifying ${file}`, context).catch(toErrorInfo);
+    throwIfCancelled(context.signal);
+    if (problem === undefined) break;
+    checks.push({
+      of: cluster.name,
+      what: 'backups',
+      state: 'bad',
+      message: problem.message,
+      next,
+    });
+    if (!problem.code.startsWith('verify.')) continue;
+    const verification = damagedAt(services.clock.now().toISOString(), problem);
+    // In a read-only vault, the damage is reported without being recorded.
+    await vault.update(id, (manifest) => ({ ...manifest, verification })).catch(() => undefined);
+  }
+  return checks;
 }
 
 async function newestIn(

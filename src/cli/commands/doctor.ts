@@ -10,6 +10,7 @@ import { checkVault } from '../checkVault';
 import type { WithCli } from '../program';
 import { printable } from '../../text/escape';
 import { wholeNumber } from './activities';
+import { findDamage } from '../checkRestore';
 
 interface Options {
   timeout: number;
@@ -29,6 +30,7 @@ export function doctorCommand(program: Command, withCli: WithCli): void {
         const { clusters } = await cli.configuration();
         const asked = askClusters(cli, clusters, timeout);
         const checks = await ofConfiguration(cli);
+        for (const cluster of clusters) checks.push(...(await findDamage(cli, cluster)));
         for (const vault of vaultsOf(await cli.configuration())) {
           checks.push(...(await checkVault(cli, vault.folder, vault.clusters)));
         }

@@ -117,10 +117,10 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
 function withExample(error: unknown, name: string): unknown {
   const { code, message, next } = toErrorInfo(error);
   if (code !== 'cli.noConfiguration') return error;
-  const example = { clusters: { [name]: { system: 'consul', address: 'http://HOST:8500' } } };
+  const example = `{"clusters":{${JSON.stringify(name)}:{"system":"TYPE", …}}}`;
   return cliErrors.noConfiguration({
     message,
-    next: `${next} On a new machine, write ${JSON.stringify(example)} into a file recovery.jsonc, and add --config recovery.jsonc. For other cluster types, see docs/disaster-recovery.md.`,
+    next: `${next} On a new machine, write ${example} with the cluster's address into a file recovery.jsonc, and add --config recovery.jsonc. docs/disaster-recovery.md has the line for each cluster type.`,
   });
 }
 

@@ -203,7 +203,7 @@ async function planBySystem(
   const request = { content, choices: choices ?? {}, payloads: payloads ?? {} };
   if (!isItemised(adapter, choices)) {
     if (!restoresFromVault(adapter)) throw notRestored(parts);
-    const manifest = source.backup?.manifest;
+    const manifest = source.backup?.manifest ?? source.manifest;
     return adapter.planRestore({ ...request, manifest }, context);
   }
   // What can't be trusted is not looked into.

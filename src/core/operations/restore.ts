@@ -71,7 +71,7 @@ export async function restore(
     if (!restoresFromVault(adapter)) throw notRestored(parts);
     const request: WholeRequest = {
       content: plan.content,
-      manifest: source.backup?.manifest,
+      manifest: source.backup?.manifest ?? source.manifest,
       choices: plan.choices ?? {},
       payloads: options.payloads ?? {},
     };

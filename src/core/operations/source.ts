@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { isCancellation, throwIfCancelled } from '../errors';
-import type { Backup } from '../model';
+import type { Backup, Manifest } from '../model';
 import type { DecryptionSecrets, Encryptor, RunContext } from '../ports';
 
 /** Stored bytes to be read: a backup of a vault, or any file. */
@@ -11,6 +11,8 @@ export interface StoredSource {
   /** Bytes as stored. */
   size: number;
   backup?: Backup;
+  /** The manifest next to a file that is named by its path, e.g. a copy in a folder. */
+  manifest?: Manifest | undefined;
   /** Where the copy lies that is read, as the backup's own file is gone or damaged. */
   copy?: string;
   open(): Promise<Readable>;

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
-import { rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { Workplace } from '../cli/support';
 import { doctor, fix, reported } from './reported';
 import { startAgent, type RunningAgent } from './runningAgent';
+import { run } from '../../../src/sandbox/parts/processes';
+import { openFolderVault } from '../../../src/vault/folderVault';
 
 describe('doctor, metrics and /healthz', function () {
   this.timeout(180_000);
@@ -59,6 +61,55 @@ describe('doctor, metrics and /healthz', function () {
     } finally {
       await agent?.end('SIGKILL');
       await consul.stop();
+      await folder.remove();
+    }
+  });
+
+  it('report a wrong passphrase, a full disk, a failed rehearsal, old backups and damage', async () => {
+    const [consul, folder] = await Promise.all([startConsul(), temporaryFolder('readiness')]);
+    const passphrase = join(folder.path, 'passphrase');
+    const at = new Workplace(folder.path, { PW_FILE: passphrase });
+    await writeFile(passphrase, 'a long enough passphrase');
+    await mkdir(at.vault, { recursive: true });
+    await run('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', at.vault]);
+    let agent: RunningAgent | undefined;
+    try {
+      const policy = { schedules: [{ interval: '1d', count: 9 }] };
+      const encryption = { passphrase: { env: 'PW' } };
+      await at.configure({
+        prod: { system: 'consul', address: consul.address, encryption, policy },
+      });
+      await at.run(['agent', '--once']);
+      await consul.stop();
+      const vault = openFolderVault({ folder: at.vault, clock: { now: () => new Date() } });
+      const { manifest, path } = (await vault.list())[0] ?? assert.fail();
+      const created = new Date(Date.now() - 9 * 86_400_000).toISOString();
+      const drill = { at: created, by: 'test', result: 'damaged' } as const;
+      await vault.update(manifest.id, (one) => ({ ...one, created, drill }));
+      await writeFile(passphrase, 'a mistyped passphrase');
+      const filler = join(at.vault, '.filler');
+      await assert.rejects(writeFile(filler, Buffer.alloc(2 ** 21)), /ENOSPC/);
+      agent = startAgent(at);
+      await agent.says(/prod/);
+      const subjects = ['encryption', 'restore', 'space', 'rehearsal', 'backups', 'connection'];
+      const found = await reported(
+        at,
+        agent,
+        Object.fromEntries(subjects.map((what) => [what, 'bad'])),
+      );
+      assert.match(found('backups').message, /9 days ago.*is missing/);
+      for (const what of subjects) assert.ok(found(what).next, what);
+
+      await rm(filler);
+      await writeFile(passphrase, 'a long enough passphrase');
+      assert.equal((await doctor(at))('restore').backup, manifest.id);
+      await writeFile(path, (await readFile(path)).fill(0, manifest.bytes - 50));
+      assert.match((await doctor(at))('backups').message, /SHA-256/);
+      await reported(at, agent, { restore: 'bad', space: 'ok' });
+    } finally {
+      await agent?.end('SIGKILL');
+      await consul.stop();
+      await run('umount', [at.vault]);
       await folder.remove();
     }
   });

@@ -46,8 +46,8 @@ export async function reported(
 }
 
 /** Runs the command that a check suggests, as it is printed. */
-export async function fix(at: Workplace, { next = '' }: Check): Promise<void> {
+export async function fix(at: Workplace, { next = '' }: Check, ...more: string[]): Promise<void> {
   const command = /"cluster-backup ([^"]+)"/.exec(next)?.[1] ?? assert.fail(next);
-  const { code, err } = await at.run(command.split(' '));
+  const { code, err } = await at.run([...command.split(' '), ...more]);
   assert.equal(code, 0, err);
 }

@@ -7,10 +7,10 @@ import { repositoryRoot } from '../../../src/sandbox/parts/folders';
 import { shapes } from './shapes';
 import { Workplace } from './support';
 
-/** Nobody is there to type the confirmation. */
+/** Nobody is there to type the confirmation. With NETWORK_PID, the program runs in the network of that process. */
 const PROGRAM = `cluster-backup() {
   case "$*" in restore*|*--step*) set -- "$@" --yes;; esac
-  "$NODE" "$SCRIPT" "$@"
+  \${NETWORK_PID:+nsenter -t "$NETWORK_PID" --net} "$NODE" "$SCRIPT" "$@"
 }`;
 
 /** The text of a page of docs/ from a title to the next one. */

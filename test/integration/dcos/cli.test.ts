@@ -8,6 +8,7 @@ import { startDcosStandIn } from '../../standins/dcos/server';
 import { hostedShapes, shapes } from '../cli/shapes';
 import { Workplace } from '../cli/support';
 import { CREATE, DELETE, LOOK, RESTORE } from './site';
+import { doctor, fix } from '../agent/reported';
 
 describe('The command line against the stand-in of DC/OS', function () {
   this.timeout(400_000);
@@ -55,6 +56,14 @@ describe('The command line against the stand-in of DC/OS', function () {
     waitFor(what, () => Promise.resolve(isSo() || undefined), { timeoutMs: 60_000, everyMs: 20 });
   const create = async (label: string) =>
     hostedShapes.create.parse(await json(['create', 'prod', '--label', label])).hosted;
+
+  it('lets doctor report a platform without backups, with the command that makes one', async () => {
+    const found = await doctor(at);
+    assert.equal(found('backups').state, 'bad');
+    assert.match(found('rehearsal').message, /can't be rehearsed/);
+    await fix(at, found('backups'), '--yes');
+    assert.notEqual((await doctor(at))('backups').state, 'bad');
+  });
 
   it('says what a backup does, makes one, lists, filters and shows it', async () => {
     const { plan } = hostedShapes.createPlan.parse(await json(['create', 'prod', '--dry-run']));

@@ -68,6 +68,8 @@ describe('A restore of UCP by hand, as docs/ucp.md has it', function () {
         folder: join(engine.folder, 'page'),
         cluster: { system: 'ucp', host: engine.host },
         copies: join(engine.folder, 'copies'),
+        // The restore pings the manager, which only the engines' network reaches.
+        env: { NETWORK_PID: String(engine.node.pid) },
         lose: () => follow(uninstall),
         assertRestored: async () => assert.equal(await volumeSums(engine), sums),
       });

@@ -1,4 +1,5 @@
-import { PassThrough } from 'node:stream';
+import { createHash } from 'node:crypto';
+import { Readable, PassThrough } from 'node:stream';
 import { tmpdir } from 'node:os';
 import type { UserFolders } from '../../../src/app/userFolders';
 import type { Operations } from '../../../src/app/operations';
@@ -18,6 +19,9 @@ import type { Terminal } from '../../../src/cli/terminal';
 import { consulFiles } from '../../../src/systems/consul/snapshot/format';
 import { z } from 'zod';
 
+const CONTENT = Buffer.alloc(36_434);
+const SUM = createHash('sha256').update(CONTENT).digest('hex');
+
 export const NOW = new Date('2026-11-21T12:00:00Z');
 export const ID = '01M7ZEBK3TDFBQDZW6BKEAYA38';
 export const OTHER_ID = '01M7ZEBK9SYYYYYYYYYYYYYYYY';
@@ -34,8 +38,8 @@ export function manifest(changes: Partial<Manifest> = {}): Manifest {
     origin: { kind: 'manual' },
     created: '2026-11-20T12:00:00.000Z',
     finished: '2026-11-20T12:00:01.000Z',
-    bytes: 36_434,
-    sha256: { stored: 'a'.repeat(64), content: 'a'.repeat(64) },
+    bytes: CONTENT.length,
+    sha256: { stored: SUM, content: SUM },
     encryption: { kind: 'none' },
     snapshot: { id: '2-3272-1', index: 3272, term: 2, formatVersion: 1, size: 36_434 },
     counts: { KVS: 40 },
@@ -282,6 +286,7 @@ function fakeServices(world: World, calls: Outcome['calls']): Services {
     },
   });
   const vault = {
+    read: () => Promise.resolve(Readable.from([CONTENT])),
     problems: () => world.problems ?? [],
     list: (name?: string) =>
       Promise.resolve(backups.filter((b) => name === undefined || b.manifest.cluster === name)),
