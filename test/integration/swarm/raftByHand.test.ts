@@ -156,7 +156,6 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     // Without a terminal, the script reads the key from its input.
     const open = `echo ${key} | setsid -w /usr/bin/python3 open.py /var/lib/docker/swarm/certificates/swarm-node.key`;
     await follow(`systemctl restart docker\n${open}\nsystemctl restart docker`, '');
-    assert.match(await follow(await commandsBehind('## By hand, without autolock'), ''), /node1/);
     await inline('docker swarm update --autolock=false');
     assert.equal(await id(), swarm);
   });

@@ -188,7 +188,9 @@ export async function openManagerKey(text: string, unlockKey: string): Promise<s
   }
   const opened: string[] = [];
   for (const [name, value] of headers) {
-    opened.push(`${name}: ${RAFT_KEYS.has(name) ? await openHeader(value, kek) : value}`);
+    // A manager stops if the swarm has another key for the same version (swarmkit, manager/deks.go, `compareKEKs`).
+    if (name === 'kek-version') opened.push(`${name}: 0`);
+    else opened.push(`${name}: ${RAFT_KEYS.has(name) ? await openHeader(value, kek) : value}`);
   }
   const base64 = key.toString('base64').replace(/.{64}(?=.)/g, '$&\n');
   const block = [...opened, ...(opened.length > 0 ? [''] : []), base64].join('\n');
