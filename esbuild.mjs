@@ -195,9 +195,10 @@ async function writeLate(outputs) {
 
 /** One browser bundle a screen: src/webview/<screen>/main.ts becomes dist/webview/<screen>.js and .css. */
 async function webviewBundle() {
-  const screens = (await filesIn('src/webview', 'main.ts')).filter(
-    (f) => posix.dirname(posix.dirname(f)) === 'src/webview',
-  );
+  const screens = [
+    ...(await filesIn('src/webview', 'main.ts')),
+    ...(await filesIn('src/webview', 'main.tsx')),
+  ].filter((f) => posix.dirname(posix.dirname(f)) === 'src/webview');
   await runOrWatch({
     absWorkingDir: root,
     entryPoints: Object.fromEntries(screens.map((f) => [posix.basename(posix.dirname(f)), f])),

@@ -46,10 +46,10 @@ export default tseslint.config(
   js.configs.recommended,
   ...tseslint.configs.strictTypeChecked.map((c) => ({
     ...c,
-    files: ['src/**/*.ts', 'test/**/*.ts'],
+    files: ['src/**/*.{ts,tsx}', 'test/**/*.ts'],
   })),
   {
-    files: ['src/**/*.ts', 'test/**/*.ts'],
+    files: ['src/**/*.{ts,tsx}', 'test/**/*.ts'],
     languageOptions: {
       parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname },
     },
@@ -71,7 +71,7 @@ export default tseslint.config(
   },
   { files: ['src/core/**/*.ts'], rules: restrict([editor, network, outward, heavy]) },
   {
-    files: ['src/{systems,openpgp,vault,app}/**/*.ts'],
+    files: ['src/{systems,openpgp,vault,app,sheets}/**/*.ts'],
     rules: restrict([editor, callers, heavy]),
   },
   {

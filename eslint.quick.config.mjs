@@ -4,6 +4,6 @@ import all from './eslint.config.mjs';
 
 export default [
   ...all,
-  { ...tseslint.configs.disableTypeChecked, files: ['**/*.ts'] },
-  { files: ['**/*.ts'], linterOptions: { reportUnusedDisableDirectives: 'off' } },
+  { ...tseslint.configs.disableTypeChecked, files: ['**/*.{ts,tsx}'] },
+  { files: ['**/*.{ts,tsx}'], linterOptions: { reportUnusedDisableDirectives: 'off' } },
 ];

@@ -4,6 +4,8 @@ import { redact } from '../core/redact';
 import type { Terminal } from './terminal';
 import { TerminalProgress } from './terminalProgress';
 import { printable } from '../text/escape';
+import type { Sheet } from '../core/sheet';
+import { renderSheet } from './renderSheet';
 
 export interface OutputOptions {
   /** Machines read: stdout holds one JSON document, stderr JSON lines. */
@@ -49,6 +51,17 @@ export class Output {
     if (!this.options.json) this.write(this.terminal.stdout, printable(this.masked(text)));
   }
 
+  /** A sheet, or a part of one, for people; says nothing with --json. */
+  sheet(sheet: Partial<Sheet>, now = new Date()): void {
+    if (!this.options.json) this.text(this.sheetText(sheet, now));
+  }
+
+  /** A sheet as wide as the terminal. Secrets are masked first, because wrapping could split them. */
+  sheetText(sheet: Partial<Sheet>, now = new Date()): string {
+    const width = this.terminal.isTerminal.stdout ? this.terminal.columns() : Infinity;
+    return renderSheet(JSON.parse(this.maskedJson(sheet)) as Sheet, { width, now });
+  }
+
   /** A result that has a form of its own and is printed as it is. */
   raw(text: string | Uint8Array): void {
     this.write(this.terminal.stdout, text);
@@ -56,13 +69,15 @@ export class Output {
 
   /** A result for machines; says nothing without --json. */
   document(value: unknown): void {
-    if (!this.options.json) return;
-    const text = JSON.stringify(
+    if (this.options.json) this.write(this.terminal.stdout, `${this.maskedJson(value)}\n`);
+  }
+
+  private maskedJson(value: unknown): string {
+    return JSON.stringify(
       value,
       (_, v: unknown) => (typeof v === 'string' ? this.masked(v) : v),
       2,
     );
-    this.write(this.terminal.stdout, `${text}\n`);
   }
 
   /** Something to know on the way, for people only. */

@@ -58,6 +58,7 @@ function oneLine(text: string): string {
 
 /** An ISO time to the second, in UTC: `2026-11-21 16:00:05Z`. */
 export function timeText(time: string): string {
+  if (Number.isNaN(Date.parse(time))) return time;
   return `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')}Z`;
 }
 

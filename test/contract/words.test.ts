@@ -69,6 +69,7 @@ function literalsOf(file: string, content: string): Text[] {
   const visit = (node: ts.Node): void => {
     if (
       ts.isStringLiteralLike(node) ||
+      ts.isJsxText(node) ||
       ts.isTemplateHead(node) ||
       ts.isTemplateMiddleOrTemplateTail(node)
     ) {
@@ -93,7 +94,9 @@ function retiredIn(texts: readonly Text[]): string[] {
 }
 
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
-const sources = filesIn('src', '.ts').flatMap((file) => literalsOf(file, read(file)));
+const sources = [...filesIn('src', '.ts'), ...filesIn('src', '.tsx')].flatMap((file) =>
+  literalsOf(file, read(file)),
+);
 
 describe('the texts that people read', () => {
   it('have no retired phrases', () => {

@@ -1,0 +1,138 @@
+import { knownFacts, listed, sortRows, totalsOf } from '../core/sheet';
+import type { Cell, Column, Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
+import { printable } from '../text/escape';
+import { ageText, bytesText, counted } from '../text/figures';
+import { longest, timeText } from '../text/terminal';
+
+export interface Layout {
+  /** Columns of the terminal. `Infinity` for a pipe, where each fact stays on one line. */
+  width: number;
+  now: Date;
+}
+
+/** A longer text sticks out of its column: padded to its length, 20,000 rows would not fit into a string. */
+const WIDEST = 200;
+const widthOf = (texts: string[]) => longest(texts.filter(({ length }) => length <= WIDEST));
+const oneLine = (text: string) => printable(text.includes('\n') ? text.replace(/\s+/g, ' ') : text);
+
+/** A sheet, or a part of one, as text for a terminal. */
+export function renderSheet(sheet: Partial<Sheet>, layout: Layout): string {
+  const figures = listed(sheet.figures).map((figure) => figure.join(' '));
+  const blocks = [
+    listed([sheet.title, sheet.subtitle]).flatMap((text) => wrap(text, layout)),
+    factLines([...listed(sheet.facts), ['Contents', figures.join(', ')]], layout),
+    ...listed(sheet.tables).map((table) => tableLines(table, layout)),
+    ...listed(sheet.sections).map((section) => sectionLines(section, layout)),
+    listed(sheet.notices).flatMap((notice) => noticeLines(notice, layout)),
+    // Last, because a terminal shows the end of a long output.
+    [...(sheet.verdict ? noticeLines(sheet.verdict, layout) : []), ...optionLines(sheet)],
+  ];
+  return blocks.flatMap((lines) => (lines.length ? `${lines.join('\n')}\n` : [])).join('\n');
+}
+
+/** Wraps at spaces, but not within quotes: they may contain a command to copy. */
+function wrap(text: string, { width }: Layout, first = '', indent = first.length): string[] {
+  const lines: string[] = [];
+  const start = () => (lines.length === 0 ? first : ' '.repeat(indent));
+  for (const paragraph of printable(text.trimEnd()).split('\n')) {
+    let line = '';
+    for (const word of paragraph.match(/ +|(?:"[^"]*"|[^ ])+/g) ?? []) {
+      const fits = start().length + line.length + word.length <= width;
+      if (!fits && !word.startsWith(' ') && line.trim() !== '') {
+        lines.push(start() + line.trimEnd());
+        line = '';
+      }
+      line += word;
+    }
+    lines.push((start() + line).trimEnd());
+  }
+  return lines;
+}
+
+function factLines(facts: List<Fact>, layout: Layout, indent = ''): string[] {
+  const known = knownFacts(facts);
+  const width = widthOf(known.map(([name]) => oneLine(name)));
+  return known.flatMap(([name, value, { as, detail }]) => {
+    let text = String(value);
+    if (as === 'time') text = `${timeText(text)} (${ageText(text, layout.now)})`;
+    if (as === 'bytes') text = `${bytesText(Number(value))} (${value} bytes)`;
+    text = oneLine(detail ? `${text}; ${detail}` : text);
+    const head = `${indent}${oneLine(name).padEnd(width)}  `;
+    if (as !== 'code') return wrap(text, layout, head);
+    return (head + text).length > layout.width
+      ? [head.trimEnd(), `${indent}  ${text}`]
+      : head + text;
+  });
+}
+
+function cellText(cell: Cell, { figures }: Column): string {
+  if (typeof cell === 'number' && figures === 'bytes') return bytesText(cell);
+  if (typeof cell !== 'object') return oneLine(String(cell));
+  const text = cell.as === 'time' ? timeText(cell.text) : cell.text;
+  return oneLine([text, ...(cell.lines ?? [])].filter(Boolean).join('; '));
+}
+
+/** A table that is too wide becomes a list: the first cell of each row, and the others below it. */
+function tableLines(table: Table, layout: Layout): string[] {
+  const { columns, sortBy = -1 } = table;
+  if (table.rows.length === 0) return [];
+  const sorted = sortRows(table.rows, sortBy, columns[sortBy]?.figures !== undefined);
+  const total = `Total: ${counted(sorted.length, ...table.noun)}`;
+  if (table.total) sorted.push({ cells: [total, ...totalsOf(table).slice(1)] });
+  const rows = sorted.map(({ cells }) =>
+    columns.map((column, at) => cellText(cells[at] ?? '', column)),
+  );
+  const all = [columns.map(({ title }) => oneLine(title).toUpperCase()), ...rows];
+  const widths = columns.map((_, at) => widthOf(all.map((row) => row[at] ?? '')));
+  const pad = (cell: string, at: number) =>
+    columns[at]?.figures ? cell.padStart(widths[at] ?? 0) : cell.padEnd(widths[at] ?? 0);
+  const lines = all.map((row) => row.map(pad).join('  ').trimEnd());
+  const head = [table.title, table.about].flatMap((text) => (text ? wrap(text, layout) : []));
+  if (longest(lines) <= layout.width) return head.concat(lines);
+  const entryLines = ([name = '', ...cells]: string[]) => {
+    const named = cells.flatMap((cell, at) =>
+      cell ? `${columns[at + 1]?.title ?? ''}: ${cell}` : [],
+    );
+    return [name, ...wrap(named.join(', '), layout, '  ')];
+  };
+  return head.concat(rows.flatMap(entryLines));
+}
+
+function sectionLines(section: Section, layout: Layout): string[] {
+  const lines = [
+    ...(section.text ? wrap(section.text, layout) : []),
+    ...factLines(section.facts, layout),
+    ...listed(section.notices).flatMap((notice) => noticeLines(notice, layout)),
+    ...optionLines(section),
+  ];
+  return lines.length === 0 ? [] : [...wrap(`${section.title}:`, layout), ...lines];
+}
+
+function noticeLines(notice: Notice, layout: Layout): string[] {
+  const { tone, badge, title, text, next, code } = notice;
+  const word = tone === 'bad' || tone === 'warning' ? badge?.toUpperCase() : badge?.toLowerCase();
+  return [
+    ...wrap(`${word ? `${word}: ` : ''}${title}${code ? ` [${code}]` : ''}`, layout, '', 2),
+    ...(text ? wrap(text, layout, '  ') : []),
+    ...listed(notice.groups).flatMap((group) => [
+      ...(group.title ? wrap(`${group.title}:`, layout, '  ') : []),
+      ...group.lines.flatMap((line) => wrap(line, layout, '  - ')),
+    ]),
+    ...factLines(notice.facts, layout, '  '),
+    ...(next ? wrap(next, layout, '  Next: ') : []),
+    ...listed(notice.commands).map((command) => `    ${printable(command)}`),
+    ...optionLines(notice),
+  ];
+}
+
+/** Questions and actions, as what to type. */
+function optionLines({ questions, actions }: Pick<Notice, 'questions' | 'actions'>): string[] {
+  const asked = listed(questions).flatMap(({ title, options = [], flag }) => {
+    const values = options.flatMap(({ value }) => value || []).join(', ');
+    return flag ? `${title}${values && ` (${values})`}: ${flag}` : [];
+  });
+  const offered = listed(actions).flatMap(({ title, command }) =>
+    command ? `${title.replace(/…$/, '')}: ${command}` : [],
+  );
+  return [...asked, ...offered].map((line) => `  ${printable(line)}`);
+}

@@ -1,0 +1,52 @@
+import './page.css';
+import { render } from 'preact';
+import type { ComponentChild } from 'preact';
+import { useLayoutEffect, useState } from 'preact/hooks';
+
+declare function acquireVsCodeApi(): {
+  postMessage(message: unknown): void;
+  getState(): Record<string, unknown> | undefined;
+  setState(state: Record<string, unknown>): void;
+};
+
+const editor = acquireVsCodeApi();
+const liveRegion = Object.assign(document.createElement('div'), {
+  className: 'hidden',
+  role: 'status',
+  ariaLive: 'polite',
+});
+
+/** Sends a message to the extension. Pages give it their own type of request. */
+export const post = (request: { type: string }): void => editor.postMessage(request);
+
+/** Renders a page and asks the extension for its data. */
+export function startPage(page: ComponentChild): void {
+  const main = document.createElement('main');
+  document.body.append(liveRegion, main);
+  render(page, main);
+  post({ type: 'ready' });
+}
+
+/** Calls the listener for each message of the extension. */
+export function useMessages(listener: (message: never) => void): void {
+  useLayoutEffect(() => {
+    const receive = ({ data }: MessageEvent) => listener(data as never);
+    window.addEventListener('message', receive);
+    return () => window.removeEventListener('message', receive);
+  });
+}
+
+/** Like `useState`, but the value survives while the editor hides the page. */
+export function useSaved<T>(key: string, initial: T): [T, (value: T) => void] {
+  const [value, setValue] = useState(() => (editor.getState()?.[key] as T | undefined) ?? initial);
+  const save = (next: T): void => {
+    editor.setState({ ...editor.getState(), [key]: next });
+    setValue(next);
+  };
+  return [value, save];
+}
+
+/** Has a screen reader read the text, unless it has just done so. */
+export function announce(text: string): void {
+  if (liveRegion.textContent !== text) liveRegion.textContent = text;
+}

@@ -1,0 +1,224 @@
+import { createContext } from 'preact';
+import type { ComponentChildren } from 'preact';
+import { useContext, useLayoutEffect, useState } from 'preact/hooks';
+import { TONE_ICONS, knownFacts, listed } from '../../core/sheet';
+import type {
+  Action,
+  Fact,
+  FactOptions,
+  List,
+  Notice,
+  Question,
+  Section,
+  Sheet,
+} from '../../core/sheet';
+import { bytesText, counted, countText } from '../../text/figures';
+import { timeTexts } from '../shared/format';
+import {
+  Age,
+  Button,
+  Checkbox,
+  Icon,
+  IconButton,
+  Lines,
+  Region,
+  Select,
+  TextField,
+} from './controls';
+import { announce } from './page';
+import { TableView } from './table';
+
+interface Handlers {
+  /** The button next to a command has the ID `copy`, and the command in `on`. */
+  onAction?: (action: Action) => void;
+  onAnswer?: (key: string, value: string | boolean) => void;
+}
+
+const HandlerContext = createContext<Handlers>({});
+
+/** Renders a sheet. Children, which a sheet can't describe, come before its details. */
+export function SheetView(props: Handlers & { sheet: Sheet; children?: ComponentChildren }) {
+  const { title, subtitle, verdict, notices, actions, facts, sections, tables } = props.sheet;
+  const figures = listed(props.sheet.figures);
+  const spoken =
+    verdict && `${verdict.title.replace(/\.$/, '')}. ${verdict.text ?? verdict.next ?? ''}`;
+  useLayoutEffect(() => announce(spoken ?? title), [spoken, title]);
+  return (
+    <HandlerContext.Provider value={props}>
+      <header class="head">
+        <div class="title">
+          <h1>{title}</h1>
+          <p class="muted">{subtitle}</p>
+        </div>
+        <Actions actions={actions} label="Actions" />
+      </header>
+      {listed([verdict, ...listed(notices)]).map((notice) => (
+        <Banner notice={notice} />
+      ))}
+      {figures.length > 0 && (
+        <ul class="figures" aria-label="Contents">
+          {figures.map(([count, noun]) => (
+            <li>
+              <strong>{countText(count)}</strong> {noun}
+            </li>
+          ))}
+        </ul>
+      )}
+      {props.children}
+      <SectionView id="details" title="Details" facts={facts} />
+      {listed(sections).map((section) => (
+        <SectionView key={section.id} {...section} />
+      ))}
+      {listed(tables).map((table) => (
+        <TableView key={table.id} table={table} onAction={props.onAction} />
+      ))}
+    </HandlerContext.Provider>
+  );
+}
+
+/** Nothing, if the section is empty. */
+export function SectionView({ id, title, text, facts, notices, questions, actions }: Section) {
+  const parts = [knownFacts(facts), listed(notices), listed(questions), listed(actions)];
+  if (text === undefined && parts.flat().length === 0) return null;
+  return (
+    <Region id={id} title={title}>
+      {text && <p class="lead">{text}</p>}
+      <Facts facts={facts} />
+      <ul class="items">
+        {listed(notices).map((notice) => (
+          <li key={notice.code ?? notice.title} class={`item ${notice.tone}`}>
+            <NoticeView notice={notice} Heading="h3" />
+          </li>
+        ))}
+      </ul>
+      {listed(questions).map(questionField)}
+      <Actions actions={actions} label={title} />
+    </Region>
+  );
+}
+
+export function Banner({ notice }: { notice: Notice }) {
+  return (
+    <section class={`banner ${notice.tone}`} aria-label={notice.title}>
+      <NoticeView notice={{ ...notice, badge: undefined }} Heading="h2" />
+    </section>
+  );
+}
+
+function NoticeView({ notice, Heading }: { notice: Notice; Heading: 'h2' | 'h3' }) {
+  const { tone, icon = TONE_ICONS[tone], badge, title, text, next, code } = notice;
+  const { onAction } = useContext(HandlerContext);
+  const Frame = notice.collapsed ? 'details' : 'div';
+  const heading = (
+    <Heading tabIndex={-1}>
+      {badge && <span class="badge">{badge}</span>} {title}
+    </Heading>
+  );
+  return (
+    <>
+      <Icon name={icon} class={tone} />
+      <Frame>
+        {notice.collapsed ? <summary>{heading}</summary> : heading}
+        {text && <p>{text}</p>}
+        {next && <p>{next}</p>}
+        {listed(notice.groups).map((group) => [
+          group.title && <h4>{group.title}</h4>,
+          <Lines lines={group.lines} first={6} />,
+        ])}
+        <Facts facts={notice.facts} />
+        {listed(notice.questions).map(questionField)}
+        <Actions actions={notice.actions} label={title} />
+        {listed(notice.commands).map((on) => {
+          const copy = { id: 'copy', on, title: `Copy ${on}`, icon: 'copy' };
+          return (
+            <div class={on.startsWith('#') ? 'muted' : 'command'}>
+              <code>{on}</code>
+              {!on.startsWith('#') && <IconButton {...copy} onClick={() => onAction?.(copy)} />}
+            </div>
+          );
+        })}
+        {code && <code class="second">{code}</code>}
+      </Frame>
+    </>
+  );
+}
+
+export function Actions({ actions, label }: { actions: List<Action>; label: string }) {
+  const { onAction } = useContext(HandlerContext);
+  if (listed(actions).length === 0) return null;
+  return (
+    <div class="actions" role="group" aria-label={label}>
+      {listed(actions).map((action) => (
+        <Button
+          key={action.id + (action.on ?? '')}
+          {...action}
+          onClick={() => onAction?.(action)}
+        />
+      ))}
+    </div>
+  );
+}
+
+export function Facts({ facts }: { facts: List<Fact> }) {
+  return (
+    <dl class="facts">
+      {knownFacts(facts).map(([name, value, { as, detail }]) => {
+        const [first, ...others] = valueLines(value, as);
+        return (
+          <div class="fact">
+            <dt>{name}</dt>
+            <dd>
+              {first}
+              {listed([...others, detail]).map((line) => (
+                <span class="second">{line}</span>
+              ))}
+            </dd>
+          </div>
+        );
+      })}
+    </dl>
+  );
+}
+
+function valueLines(value: string | number, as: FactOptions['as']) {
+  if (as === 'code') return [<code>{value}</code>];
+  if (typeof value === 'number') {
+    return as === 'bytes'
+      ? [bytesText(value), value >= 1000 && counted(value, 'byte')]
+      : [countText(value)];
+  }
+  if (as !== 'time') return [value];
+  const { local, utc } = timeTexts(value);
+  return [<time dateTime={value}>{local}</time>, utc, <Age time={value} />];
+}
+
+const questionField = (question: Question) => (
+  <QuestionField key={question.key} question={question} />
+);
+
+function QuestionField({ question }: { question: Question }) {
+  const { key, title, value = '', options, submit, disabled } = question;
+  const { onAnswer } = useContext(HandlerContext);
+  const [typed = String(value), setTyped] = useState<string>();
+  useLayoutEffect(() => (submit === undefined ? undefined : setTyped(undefined)), [value]);
+  const answer = (given: string | boolean) => onAnswer?.(key, given);
+  const field = { name: key, label: title, disabled, onChange: answer };
+  if (typeof value === 'boolean') return <Checkbox {...field} value={value} />;
+  const send = () => (typed.trim() === '' ? undefined : answer(typed));
+  const onChange = (text: string): void => {
+    setTyped(text);
+    if (submit === undefined) answer(text);
+  };
+  const onKeyDown = (event: KeyboardEvent) =>
+    event.key === 'Enter' && !event.isComposing ? send() : undefined;
+  return (
+    <div class="question">
+      {options ? (
+        <Select {...field} {...{ value, options }} />
+      ) : (
+        <TextField {...field} {...{ onChange, onKeyDown }} value={typed} />
+      )}
+      {submit && <Button id="submit" on={key} title={submit} disabled={disabled} onClick={send} />}
+    </div>
+  );
+}

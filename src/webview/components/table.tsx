@@ -1,0 +1,142 @@
+import { useEffect, useMemo } from 'preact/hooks';
+import { TONE_ICONS, listed, sortRows, totalsOf } from '../../core/sheet';
+import type { Action, Cell, Column, Row, Table } from '../../core/sheet';
+import { pageText } from '../../text/escape';
+import { bytesText, counted, countText } from '../../text/figures';
+import { shareText, timeTexts } from '../shared/format';
+import { Icon, IconButton, Lines, Region, SearchField } from './controls';
+import { announce, useSaved } from './page';
+
+/** The filter finds the others. */
+const MAX_ROWS = 1_000;
+const MIN_ROWS_FOR_FILTER = 12;
+
+export interface Sort {
+  by: number;
+  descending: boolean;
+}
+
+/** A table that can be sorted, and filtered if it is long. */
+export function TableView({
+  table,
+  onAction,
+}: {
+  table: Table;
+  onAction?: ((action: Action) => void) | undefined;
+}) {
+  const { id, title, noun, columns, rows, sortBy: by = -1 } = table;
+  const [filter, setFilter] = useSaved(`${id}.filter`, '');
+  const [sort, onSort] = useSaved(`${id}.sort`, { by, descending: !!columns[by]?.figures });
+  const texts = useMemo(() => rows.map(searchText), [rows]);
+  const found = rows.filter((_, at) => texts[at]?.includes(filter.trim().toLowerCase()));
+  const all = counted(rows.length, ...noun);
+  const count = found.length === rows.length ? all : `${countText(found.length)} of ${all}`;
+  const cut =
+    found.length > MAX_ROWS ? `. The first ${countText(MAX_ROWS)} are shown: filter them.` : '';
+  useEffect(() => (filter === '' ? undefined : announce(count + cut)), [filter]);
+  const totals = totalsOf(table);
+  const share = table.total ? columns.findIndex(({ figures }) => figures === 'bytes') : -1;
+  const hasActions = rows.some(({ actions }) => actions !== undefined);
+  const row = ({ cells, actions }: Row) => (
+    <tr>
+      {columns.map((column, at) =>
+        at === 0 ? (
+          <th scope="row">{cellContent(cells[0] ?? '', column)}</th>
+        ) : (
+          <td class={column.figures && 'number'} data-title={column.title}>
+            {cellContent(cells[at] ?? '', column)}
+          </td>
+        ),
+      )}
+      {share >= 0 && <ShareCell part={Number(cells[share]) || 0} whole={Number(totals[share])} />}
+      {hasActions && (
+        <td class="row-actions">
+          {listed(actions).map((action) => (
+            <IconButton {...action} onClick={() => onAction?.(action)} />
+          ))}
+        </td>
+      )}
+    </tr>
+  );
+  return (
+    <Region id={id} title={title} aside={count + cut}>
+      {table.about && <p class="muted lead">{table.about}</p>}
+      {(rows.length >= MIN_ROWS_FOR_FILTER || filter !== '') && (
+        <SearchField label={`Filter ${title.toLowerCase()}`} value={filter} onChange={setFilter} />
+      )}
+      <div class="table-frame">
+        <table class="data" aria-labelledby={`${id}-title`}>
+          <thead>
+            <tr>
+              {columns.map((column, at) => (
+                <SortHeader {...{ column, at, sort, onSort }} />
+              ))}
+              {share >= 0 && <th class="share">Share</th>}
+              {hasActions && <th aria-label="Actions" />}
+            </tr>
+          </thead>
+          <tbody>{sortRows(found, sort.by, sort.descending).slice(0, MAX_ROWS).map(row)}</tbody>
+          {table.total && <tfoot>{row({ cells: [`Total: ${all}`, ...totals.slice(1)] })}</tfoot>}
+        </table>
+      </div>
+    </Region>
+  );
+}
+
+function cellContent(cell: Cell, { figures }: Column) {
+  if (typeof cell === 'string') return pageText(cell) || undefined;
+  if (typeof cell === 'number') {
+    return figures === 'bytes' ? (
+      <span title={counted(cell, 'byte')}>{bytesText(cell)}</span>
+    ) : (
+      countText(cell)
+    );
+  }
+  const { as, tone, lines = [] } = cell;
+  const text = as === 'time' ? timeTexts(cell.text).local : pageText(cell.text);
+  return (
+    <>
+      {tone && <Icon name={TONE_ICONS[tone]} class={`inline ${tone}`} />}
+      {as === 'code' ? <code>{text}</code> : text}
+      <Lines lines={lines.map(pageText)} first={4} />
+    </>
+  );
+}
+
+function searchText({ cells }: Row): string {
+  const texts = cells.flatMap((cell) =>
+    typeof cell === 'object' ? [cell.text, ...(cell.lines ?? [])] : [cell],
+  );
+  return texts.join('\n').toLowerCase();
+}
+
+export function ShareCell({ part, whole }: { part: number; whole: number }) {
+  return (
+    <td class="share">
+      <div>
+        <progress value={part} max={whole || 1} aria-hidden="true" />
+        <span>{shareText(part, whole)}</span>
+      </div>
+    </td>
+  );
+}
+
+/** The first click sorts words from A, and figures from the largest. */
+export function SortHeader(props: {
+  column: Column;
+  at: number;
+  sort: Sort;
+  onSort: (sort: Sort) => void;
+}) {
+  const { column, at, sort, onSort } = props;
+  const order = sort.by !== at ? 'none' : sort.descending ? 'descending' : 'ascending';
+  const descending = sort.by === at ? !sort.descending : column.figures !== undefined;
+  return (
+    <th scope="col" class={column.figures && 'number'} aria-sort={order}>
+      <button type="button" class="sort" onClick={() => onSort({ by: at, descending })}>
+        <span>{column.title}</span>
+        <Icon name={sort.descending ? 'arrow-down' : 'arrow-up'} />
+      </button>
+    </th>
+  );
+}
