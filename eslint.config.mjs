@@ -27,7 +27,7 @@ const outward = {
   message: 'The core imports nobody: say what is needed as a port.',
 };
 const heavy = {
-  regex: '^(openpgp|dockerode|undici|jose|prom-client)$',
+  regex: '^(openpgp|dockerode|undici|prom-client)$',
   allowTypeImports: true,
   message: 'Heavy: import() it where it is used.',
 };

@@ -129,7 +129,7 @@ describe('the layers', () => {
   it('load nothing heavy with the extension or the command line', () => {
     for (const entry of ['extension.ts', 'cli/main.ts']) {
       const { modules, files } = reached(entry);
-      for (const heavy of ['undici', 'openpgp', 'dockerode', 'jose', 'prom-client']) {
+      for (const heavy of ['undici', 'openpgp', 'dockerode', 'prom-client']) {
         assert.ok(!modules.has(heavy), `${entry} loads ${heavy}`);
       }
       assert.ok(!files.has('systems/consul/adapter.ts'), `${entry} loads an adapter`);
@@ -147,7 +147,7 @@ describe('the layers', () => {
       const text = readFileSync(join(source, file), 'utf8');
       for (const [, name] of text.matchAll(/await import\('([^'.][^']*)'\)/g)) {
         // These two are no CommonJS.
-        assert.ok(['openpgp', 'jose'].includes(name ?? ''), `${file} loads ${name ?? ''}`);
+        assert.equal(name, 'openpgp', `${file} loads ${name ?? ''}`);
       }
     }
   });

@@ -149,7 +149,7 @@ export class DcosApi {
       }
       const { login } = this.target;
       if (login.kind !== 'token' || !isStatus(error, 401)) throw error;
-      const expires = await expiryOf(login.token);
+      const expires = expiryOf(login.token);
       if (expires === undefined || expires > Date.now()) throw error;
       throw dcosErrors.tokenExpired({
         message: `${this.where} no longer accepts the token in the configuration: it expired on ${new Date(expires).toISOString()}.`,

@@ -1,4 +1,4 @@
-import { createPrivateKey } from 'node:crypto';
+import { sign } from 'node:crypto';
 import * as z from 'zod';
 import { JsonApi } from '../shared/jsonApi';
 import type { ApiErrors } from '../shared/jsonApi';
@@ -43,7 +43,7 @@ async function logIn(
   const body =
     login.kind === 'password'
       ? { uid, password: login.password }
-      : { uid, token: await loginToken(uid, login.privateKey, Date.now()) };
+      : { uid, token: loginToken(uid, login.privateKey, Date.now()) };
   const api = new JsonApi({
     http,
     errors: loginErrors(login),
@@ -63,7 +63,7 @@ async function logIn(
     if (answer === undefined) {
       throw dcosErrors.notDcos({ message: `${http.where} responds to the login without a token.` });
     }
-    const expires = await expiryOf(answer.token);
+    const expires = expiryOf(answer.token);
     return { value: answer.token, ...(expires === undefined ? {} : { expires }) };
   } finally {
     await api.close();
@@ -93,20 +93,19 @@ function loginErrors(login: DcosLogin): ApiErrors {
  * @param pem private key, PKCS #8 or PKCS #1
  * @param now milliseconds since 1970
  */
-export async function loginToken(uid: string, pem: string, now: number): Promise<string> {
-  const { SignJWT } = await import('jose');
-  return new SignJWT({ uid })
-    .setProtectedHeader({ alg: 'RS256', typ: 'JWT' })
-    .setExpirationTime(Math.floor(now / 1000) + LOGIN_TOKEN_HOLDS)
-    .sign(createPrivateKey(pem));
+export function loginToken(uid: string, pem: string, now: number): string {
+  const claims = { uid, exp: Math.floor(now / 1000) + LOGIN_TOKEN_HOLDS };
+  const signed = [{ alg: 'RS256', typ: 'JWT' }, claims]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.');
+  return `${signed}.${sign('sha256', Buffer.from(signed), pem).toString('base64url')}`;
 }
 
-/** When a token runs out by its own word, in milliseconds since 1970; undefined where it does not say. */
-export async function expiryOf(token: string): Promise<number | undefined> {
-  const { decodeJwt } = await import('jose');
+/** When a token expires, in milliseconds since 1970; undefined if it does not say. */
+export function expiryOf(token: string): number | undefined {
   try {
-    const { exp } = decodeJwt(token);
-    return exp === undefined ? undefined : exp * 1000;
+    const claims = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString();
+    return z.object({ exp: z.number() }).parse(JSON.parse(claims)).exp * 1000;
   } catch {
     return undefined;
   }

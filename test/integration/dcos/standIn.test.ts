@@ -5,6 +5,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { request as secure } from 'node:https';
 import type { BackupMetadata, DcosStandIn, DcosStandInOptions } from '../../standins/dcos/contract';
 import { startDcosStandIn } from '../../standins/dcos/server';
+import { jwtPart, signJwt } from '../../standins/dcos/jwt';
 
 const BACKUP = '/system/v1/backup/v1';
 const GROUPS = '/service/marathon/v2/groups';
@@ -123,23 +124,18 @@ describe('Stand-in of DC/OS', () => {
     const { status, text } = await logIn({ uid, password });
     assert.equal(status, 200);
     const { token } = JSON.parse(text) as { token: string };
-    const { decodeJwt, SignJWT } = await import('jose');
-    const { exp = 0, uid: who } = decodeJwt(token);
+    const { exp, uid: who } = jwtPart(token, 1);
     assert.equal(who, uid);
-    assert.ok(Math.abs(exp - Date.now() / 1000 - 600) < 60);
+    assert.ok(Math.abs(Number(exp) - Date.now() / 1000 - 600) < 60);
 
-    const { createPrivateKey } = await import('node:crypto');
-    const sign = (claims: Record<string, unknown>, exp?: number) => {
-      const jwt = new SignJWT(claims).setProtectedHeader({ alg: 'RS256', typ: 'JWT' });
-      if (exp !== undefined) jwt.setExpirationTime(Math.floor(Date.now() / 1000) + exp);
-      return jwt.sign(createPrivateKey(standIn.service.privateKey));
-    };
+    const sign = (claims: Record<string, unknown>, seconds?: number) =>
+      signJwt(claims, standIn.service.privateKey, seconds);
     const { id } = standIn.service;
-    assert.equal((await logIn({ uid: id, token: await sign({ uid: id }) })).status, 401);
-    assert.equal((await logIn({ uid: id, token: await sign({ uid: id }, -60) })).status, 401);
-    assert.equal((await logIn({ uid: id, token: await sign({ uid }, 300) })).status, 401);
-    assert.equal((await logIn({ uid, token: await sign({ uid }, 300) })).status, 401);
-    assert.equal((await logIn({ uid: id, token: await sign({ uid: id }, 300) })).status, 200);
+    assert.equal((await logIn({ uid: id, token: sign({ uid: id }) })).status, 401);
+    assert.equal((await logIn({ uid: id, token: sign({ uid: id }, -60) })).status, 401);
+    assert.equal((await logIn({ uid: id, token: sign({ uid }, 300) })).status, 401);
+    assert.equal((await logIn({ uid, token: sign({ uid }, 300) })).status, 401);
+    assert.equal((await logIn({ uid: id, token: sign({ uid: id }, 300) })).status, 200);
     assert.ok(!JSON.stringify(standIn.requests).includes(password));
     assert.ok(!JSON.stringify(standIn.requests).includes(token));
   });

@@ -4,6 +4,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { promisify } from 'node:util';
 import * as z from 'zod';
 import type { DcosRequest } from './contract';
+import { signJwt, verifyJwt } from './jwt';
 
 export type Permission = 'dcos:adminrouter:ops:system-backup' | 'dcos:adminrouter:service:marathon';
 
@@ -54,19 +55,14 @@ export class Iam {
       'password' in data
         ? account.password !== undefined && account.password === data.password
         : account.publicKey !== undefined &&
-          (await provesItself(data.token, data.uid, account.publicKey));
+          verifyJwt(data.token, account.publicKey)?.['uid'] === data.uid;
     return known ? this.token(account.id, seconds) : undefined;
   }
 
-  async token(user: string, seconds: number): Promise<string> {
-    const { SignJWT } = await import('jose');
-    const id = randomUUID();
-    this.#given.add(id);
-    return new SignJWT({ uid: user })
-      .setProtectedHeader({ alg: 'RS256', typ: 'JWT' })
-      .setJti(id)
-      .setExpirationTime(Math.floor(Date.now() / 1000) + seconds)
-      .sign(this.key.privateKey);
+  token(uid: string, seconds: number): Promise<string> {
+    const jti = randomUUID();
+    this.#given.add(jti);
+    return Promise.resolve(signJwt({ uid, jti }, this.key.privateKey, seconds));
   }
 
   revokeAll(): void {
@@ -74,16 +70,9 @@ export class Iam {
   }
 
   /** Whose request it is; undefined where no token holds. A header wins over a cookie. */
-  async whoAsks(headers: IncomingHttpHeaders): Promise<string | undefined> {
-    const { token } = presented(headers);
-    if (token === undefined) return undefined;
-    const { jwtVerify } = await import('jose');
-    const verified = await jwtVerify(token, this.key.publicKey, {
-      algorithms: ['RS256'],
-      requiredClaims: ['uid', 'exp', 'jti'],
-    }).catch(() => undefined);
-    if (verified === undefined || !this.#given.has(verified.payload.jti ?? '')) return undefined;
-    return String(verified.payload['uid']);
+  whoAsks(headers: IncomingHttpHeaders): Promise<string | undefined> {
+    const { jti, uid } = verifyJwt(presented(headers).token ?? '', this.key.publicKey) ?? {};
+    return Promise.resolve(this.#given.has(String(jti)) ? String(uid) : undefined);
   }
 
   may(user: string, permission: Permission): boolean {
@@ -105,15 +94,6 @@ export function presented(headers: IncomingHttpHeaders): {
   }
   const [, token] = /(?:^|;\s*)dcos-acs-auth-cookie=([^;\s]+)/.exec(cookie) ?? [];
   return token === undefined ? { auth: 'none' } : { auth: 'cookie', token };
-}
-
-/** A service account signs who it is and until when. */
-async function provesItself(token: string, uid: string, key: KeyObject): Promise<boolean> {
-  const { jwtVerify } = await import('jose');
-  return jwtVerify(token, key, { algorithms: ['RS256'], requiredClaims: ['uid', 'exp'] }).then(
-    ({ payload }) => payload['uid'] === uid,
-    () => false,
-  );
 }
 
 export function parsed(body: string): unknown {

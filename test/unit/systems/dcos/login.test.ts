@@ -3,11 +3,11 @@ import { generateKeyPairSync } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { decodeProtectedHeader, jwtVerify } from 'jose';
 import { resolveDcos } from '../../../../src/systems/dcos/connections';
 import { dcosConnectionSchema } from '../../../../src/systems/dcos/definition';
 import { expiryOf, loginToken } from '../../../../src/systems/dcos/login';
 import { isClusterBackupError } from '../../../../src/core/errors';
+import { jwtPart, verifyJwt } from '../../../standins/dcos/jwt';
 
 const address = 'https://dcos.example.com/';
 const secret = (name: string) => ({ secret: name });
@@ -102,20 +102,16 @@ describe('DC/OS: how one logs in', () => {
     );
   });
 
-  it('shows a service account by a JWT of RS256 with uid and exp, 5 minutes from now', async () => {
+  it('shows a service account by a JWT of RS256 with uid and exp, 5 minutes from now', () => {
     const now = Date.now();
     for (const type of ['pkcs8', 'pkcs1'] as const) {
-      const token = await loginToken(
-        'backup',
-        String(privateKey.export({ type, format: 'pem' })),
-        now,
-      );
-      assert.deepEqual(decodeProtectedHeader(token), { alg: 'RS256', typ: 'JWT' });
-      const { payload } = await jwtVerify(token, publicKey, { algorithms: ['RS256'] });
+      const token = loginToken('backup', String(privateKey.export({ type, format: 'pem' })), now);
+      assert.deepEqual(jwtPart(token, 0), { alg: 'RS256', typ: 'JWT' });
+      const payload = verifyJwt(token, publicKey);
       assert.deepEqual(payload, { uid: 'backup', exp: Math.floor(now / 1000) + 300 });
-      assert.equal(await expiryOf(token), (Math.floor(now / 1000) + 300) * 1000);
+      assert.equal(expiryOf(token), (Math.floor(now / 1000) + 300) * 1000);
     }
-    assert.equal(await expiryOf('not a jwt'), undefined);
+    assert.equal(expiryOf('not a jwt'), undefined);
   });
 
   it('keeps the path of an address and its origin apart', async () => {
