@@ -48,8 +48,12 @@ let shown: Workbench | undefined;
 // What a person would see where a test fails.
 if ('afterEach' in globalThis) {
   afterEach(async function () {
-    if (this.currentTest?.state !== 'failed' || shown === undefined) return;
-    await shown.screenshot(this.currentTest.fullTitle().replace(/[^\p{L}\d]+/gu, '-'));
+    const isWanted = process.env['CLUSTER_BACKUP_TEST_SCREENSHOTS'] === 'all';
+    const test = this.currentTest;
+    if (test === undefined || shown === undefined || !(isWanted || test.state === 'failed')) return;
+    const name = test.fullTitle().replace(/[^\p{L}\d]+/gu, '-');
+    await shown.screenshot(name);
+    if (isWanted) await shown.narrowScreenshot(`${name}-300`);
   });
 }
 
@@ -226,6 +230,17 @@ export class Workbench extends Views {
     const [name, kind] = themes[theme];
     const dressed = this.page.locator(`.monaco-workbench.${kind}`);
     await this.changeSettings({ 'workbench.colorTheme': name }, () => dressed.isVisible());
+  }
+
+  /** Keeps a picture of the open page at a width of 300 px, if there is one. */
+  async narrowScreenshot(name: string): Promise<void> {
+    const frame = this.page.locator('iframe.webview.ready:visible').last();
+    if ((await frame.count()) === 0) return;
+    await frame.evaluate(({ style }) => (style.maxWidth = '300px'));
+    await frame.screenshot({
+      path: join(repositoryRoot, 'test-output', 'screenshots', `${name}.png`),
+    });
+    await frame.evaluate(({ style }) => (style.maxWidth = ''));
   }
 
   /** Keeps a picture of the window in test-output/screenshots. */
