@@ -1,7 +1,8 @@
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { compare, countDifferences, total } from '../core/contents/compare';
-import type { Difference, Differences } from '../core/contents/compare';
+import type { Difference } from '../core/contents/compare';
+import type { Differences } from '../core/model';
 import { contentsErrors, notThere } from '../core/contents/errors';
 import { History } from '../core/contents/history';
 import type { Version } from '../core/contents/history';

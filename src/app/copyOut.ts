@@ -3,7 +3,7 @@ import { open, rename, rm } from '../vault/patient';
 import { throwIfCancelled } from '../core/errors';
 import type { Backup } from '../core/model';
 import type { StoredSource } from '../core/operations/source';
-import { verifyErrors } from '../core/operations/verify';
+import { verifyErrors } from '../core/operations/verifySource';
 import type { RunContext } from '../core/ports';
 
 /**

@@ -9,9 +9,10 @@ import type { CopyNote } from '../core/operations/copyNotes';
 import { createHosted, planHostedRestore, restoreHosted } from '../core/operations/hosted';
 import { isStored, removeHosted, removeStored } from '../core/operations/remove';
 import { notingRestore, restore } from '../core/operations/restore';
-import type { RestoreResult } from '../core/operations/restore';
-import { verifySource, verifyBackup } from '../core/operations/verify';
-import type { VerifyResult } from '../core/operations/verify';
+import type { RestoreResult } from '../core/operations/itemisedRestore';
+import { verifyBackup } from '../core/operations/verify';
+import { verifySource } from '../core/operations/verifySource';
+import type { VerifyResult } from '../core/operations/verifySource';
 import { isHosted } from '../core/plan';
 import type { AnyPlan, RemovePlan } from '../core/plan';
 import { isHostedMode } from '../core/policy/hosted';
@@ -40,7 +41,8 @@ import type { PassphraseOperations } from './passphraseOperations';
 import { plainBytes } from './plainBytes';
 import { planWithDifferences } from './planWithDifferences';
 import { createPlace } from './place';
-import type { OperationsOptions, Recorded } from './place';
+import type { Recorded } from './place';
+import type { OperationsOptions } from './messages/workerMessages';
 import { createPolicyOperations } from './policyOperations';
 import type { PolicyOperations } from './policyOperations';
 import { createRehearsal } from './rehearsal';
@@ -49,7 +51,8 @@ import { createVaultOperations } from './vaultOperations';
 import type { VaultOperations } from './vaultOperations';
 import { vaultOptions } from './vaultOptions';
 
-export type { OperationsOptions, Recorded } from './place';
+export type { Recorded } from './place';
+export type { OperationsOptions } from './messages/workerMessages';
 
 /** Everything that a caller can ask for; each one runs in any process. */
 export interface Operations

@@ -6,21 +6,7 @@ import { openActivityFolder } from './state/activityFolder';
 import { threadedFormat } from './workers/threadedFormat';
 import { secretValues } from './resolvedCluster';
 import type { ResolvedCluster } from './resolvedCluster';
-
-/** What the operations need to know of the place they run in. Plain data: it crosses processes. */
-export interface OperationsOptions {
-  /** Folder of the activity journal. */
-  activities: string;
-  /** Who runs them, for the journal. */
-  by: string;
-  /** Folder whose configuration they go by, for the journal. */
-  from?: string | undefined;
-  env: Readonly<Record<string, string | undefined>>;
-  /** Folder of what adapters keep so that it outlives a crash. */
-  state: string;
-  /** Folder of the worker files, where a backup is checked in a thread of its own. */
-  workers?: string | undefined;
-}
+import type { OperationsOptions } from './messages/workerMessages';
 
 /** Operations that are recorded as activities take the activity's id from the caller that wants to cancel it. */
 export interface Recorded {

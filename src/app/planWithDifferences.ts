@@ -6,7 +6,7 @@ import type { ClusterParts } from '../core/operations/context';
 import { planRestore } from '../core/operations/planRestore';
 import type { PlanOptions } from '../core/operations/planRestore';
 import type { StoredSource } from '../core/operations/source';
-import { isDamageCode } from '../core/operations/verify';
+import { isDamageCode } from '../core/operations/verifySource';
 import type { RestorePlan } from '../core/plan';
 import { isItemised } from '../core/ports';
 import type { Contents, PlainBytes, RunContext, Scratch } from '../core/ports';

@@ -3,7 +3,7 @@ import type { ErrorInfo } from '../core/errors';
 import type { Verification } from '../core/model';
 import { openPlain } from '../core/operations/source';
 import type { PlainSource, StoredSource } from '../core/operations/source';
-import { checkStored } from '../core/operations/verify';
+import { checkStored } from '../core/operations/verifySource';
 import type { DecryptionSecrets, RunContext, SnapshotChecker } from '../core/ports';
 import { VERSION } from '../core/version';
 import { encryptor } from './parts';

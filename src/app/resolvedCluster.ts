@@ -1,6 +1,6 @@
 import { configErrors } from '../core/config/configErrors';
 import type { ClusterConfig } from '../core/config/parse';
-import { secretNeeds } from '../core/config/secrets';
+import { secretNeeds } from '../core/config/secretNeeds';
 import type { SecretLookup } from '../core/config/secrets';
 import type {
   ConnectedCluster,

@@ -1,6 +1,6 @@
 import { coreErrors, isClusterBackupError } from '../core/errors';
 import { openPlain } from '../core/operations/source';
-import { checkStored } from '../core/operations/verify';
+import { checkStored } from '../core/operations/verifySource';
 import type { DecryptionSecrets, RunContext, TextForm, TextsReader } from '../core/ports';
 import { FileByBytes } from '../systems/byBytes';
 import { formatById, formatOfFile, usualFormat } from '../systems/formats';

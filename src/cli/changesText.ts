@@ -1,4 +1,5 @@
-import type { ChangeResult, PlannedChange, RestorePlan } from '../core/plan';
+import type { PlannedChange, RestorePlan } from '../core/plan';
+import type { ChangeResult } from '../core/model';
 import {
   ACTION_WORDS,
   countActions,

@@ -14,43 +14,10 @@ import type { Cli } from './cli';
 import { resolved } from './secrets';
 import { sheetOf } from './sheetOf';
 import type { SystemDefinition } from '../core/ports';
-import type { RunnerKind } from '../vault/runners';
 import type { Answer } from './askClusters';
 import { checkRestore } from './checkRestore';
 import { checkInterrupted, checkSchedules, checkUnfinished } from './checkRuns';
-
-/** One thing that was looked at. As `--json` has it: fields may be added, never changed. */
-export interface Check {
-  /** `configuration`, or the name of a cluster or the folder of a vault. */
-  of: string;
-  what:
-    | 'configuration'
-    | 'vault'
-    | 'connection'
-    | 'encryption'
-    | 'backups'
-    | 'copies'
-    | 'rehearsal'
-    | 'sheet'
-    | 'restore'
-    | 'space'
-    | 'schedules'
-    | 'leftovers';
-  state: 'ok' | 'warning' | 'bad';
-  message: string;
-  next?: string | undefined;
-  /** `restore`: the ID of the newest backup that can be restored here. */
-  backup?: string | undefined;
-  /** When that backup was made, or the last rehearsal ran: ISO 8601. */
-  at?: string | undefined;
-  /** How long the last rehearsal took. */
-  seconds?: number | undefined;
-  freeBytes?: number | undefined;
-  /** What runs the schedules; left out if that is not known. */
-  runner?: RunnerKind | 'none' | undefined;
-}
-
-export type Finding = Omit<Check, 'of' | 'what'>;
+import type { Check, Finding } from './check';
 
 /** Whether a cluster could be restored today, and what stands in the way: for `doctor`, metrics and `/healthz`. */
 export async function checkBackups(

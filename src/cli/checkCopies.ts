@@ -4,7 +4,7 @@ import { placeText } from '../core/copyAddress';
 import { whyNotCopied } from '../core/policy/hosted';
 import { isComplete, isGood } from '../core/recoverySheet';
 import { ageText, counted } from '../text/figures';
-import type { Check } from './checkBackups';
+import type { Check } from './check';
 import type { Cli } from './cli';
 import type { Backup } from '../core/model';
 import type { Vault } from '../core/ports';

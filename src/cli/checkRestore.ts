@@ -5,7 +5,7 @@ import type { Backup } from '../core/model';
 import type { Vault } from '../core/ports';
 import { isComplete } from '../core/recoverySheet';
 import { ageText, counted } from '../text/figures';
-import type { Check, Finding } from './checkBackups';
+import type { Check, Finding } from './check';
 import { withCopies } from './checkCopies';
 import type { Cli } from './cli';
 import { resolvedDecryption } from './secrets';
@@ -46,7 +46,7 @@ export async function findDamage(
   { services, context }: Cli,
   cluster: ClusterConfig,
 ): Promise<Check[]> {
-  const { damagedAt, damageOf } = await import('../core/operations/verify');
+  const { damagedAt, damageOf } = await import('../core/operations/verifySource');
   const vault = await services.openVault(cluster.vault, context.log);
   const next = `Check the disk of the vault, then run "cluster-backup create ${cluster.name}".`;
   const checks: Check[] = [];

@@ -4,7 +4,7 @@ import { policyKey } from '../core/policy/effective';
 import type { PolicyBackup } from '../core/policy/policyBackup';
 import { dueOf } from '../core/schedule/planned';
 import { ageText, counted } from '../text/figures';
-import type { Finding } from './checkBackups';
+import type { Finding } from './check';
 import type { Cli } from './cli';
 import { resolved } from './secrets';
 

@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../core/config/parse';
 import { toErrorInfo } from '../core/errors';
 import type { Backup } from '../core/model';
 import { bytesText, counted } from '../text/figures';
-import type { Check } from './checkBackups';
+import type { Check } from './check';
 import type { Cli } from './cli';
 import { containerVault } from './containerVault';
 

@@ -70,3 +70,21 @@ export function createCli(
       )),
   };
 }
+
+/** What a command does once its arguments are read. It throws for every end but a good one. */
+export type Action<O> = (cli: Cli, args: string[], options: O) => Promise<void>;
+
+/** Makes an action into what commander calls. */
+export type WithCli = <O>(action: Action<O>) => (...params: unknown[]) => Promise<void>;
+
+/** The same, and what the configuration hardly means is told of when it is first read. */
+export function withWarnings(cli: Cli): Cli {
+  let read: Promise<Configuration> | undefined;
+  const readAndTell = async () => {
+    const configuration = await cli.configuration();
+    const { file, warnings } = configuration;
+    for (const { line, message } of warnings) cli.out.warn(`${file}:${line}: ${message}`);
+    return configuration;
+  };
+  return { ...cli, configuration: () => (read ??= readAndTell()) };
+}

@@ -6,7 +6,6 @@ import { CONFIG_FILE } from '../app/userFolders';
 import { coreErrors } from '../core/errors';
 import type { ClusterBackupError } from '../core/errors';
 import type { Log } from '../core/ports';
-import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
 import type { Output } from './output';
 import type { Services } from './services';
@@ -66,18 +65,6 @@ export async function loadConfiguration(
   if (ofFile !== undefined) throw invalid(file, ofFile);
   const { clusters, problems, warnings = [] } = parsed;
   return { file, clusters, problems, warnings, hint };
-}
-
-/** The same, and what the configuration hardly means is told of when it is first read. */
-export function withWarnings(cli: Cli): Cli {
-  let read: Promise<Configuration> | undefined;
-  const readAndTell = async () => {
-    const configuration = await cli.configuration();
-    const { file, warnings } = configuration;
-    for (const { line, message } of warnings) cli.out.warn(`${file}:${line}: ${message}`);
-    return configuration;
-  };
-  return { ...cli, configuration: () => (read ??= readAndTell()) };
 }
 
 /**

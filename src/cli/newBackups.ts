@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../core/config/parse';
 import { placeText } from '../core/copyAddress';
 import { coreErrors } from '../core/errors';
 import type { ClusterBackupError } from '../core/errors';
-import type { CopyReport } from '../core/operations/copies';
+import type { CopyReport } from '../core/operations/copyLocation';
 import { listText } from '../text/figures';
 import type { Cli } from './cli';
 import { busyText, copyToLocations } from './copying';

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { VERSION } from '../core/version';
-import type { Cli, GlobalOptions } from './cli';
+import type { Cli, GlobalOptions, WithCli } from './cli';
 import { activitiesCommand } from './commands/activities';
 import { agentCommand } from './commands/agent';
 import { catCommand } from './commands/cat';
@@ -31,14 +31,8 @@ import { retentionCommand } from './commands/retention';
 import { sheetCommand } from './commands/sheet';
 import { showCommand } from './commands/show';
 import { verifyCommand } from './commands/verify';
-import { withWarnings } from './configuration';
+import { withWarnings } from './cli';
 import { EXAMPLES } from './examples';
-
-/** What a command does once its arguments are read. It throws for every end but a good one. */
-export type Action<O> = (cli: Cli, args: string[], options: O) => Promise<void>;
-
-/** Makes an action into what commander calls. */
-export type WithCli = <O>(action: Action<O>) => (...params: unknown[]) => Promise<void>;
 
 export interface ProgramHooks {
   /** Makes what the actions work with, once the options are known. */

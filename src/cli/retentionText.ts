@@ -1,5 +1,5 @@
 import { heldAt } from '../core/retention/forecast';
-import type { ForecastBackup } from '../core/retention/forecast';
+import type { ForecastBackup } from '../core/retention/course';
 import { rhythmText } from '../core/retention/interval';
 import type {
   RetentionPolicy,

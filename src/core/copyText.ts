@@ -1,5 +1,5 @@
 import { placeText } from './copyAddress';
-import type { CopyReport, UnreadableCopy } from './operations/copies';
+import type { CopyReport, UnreadableCopy } from './operations/copyLocation';
 import type { CopyNote } from './operations/copyNotes';
 
 /** Copies that are named in one sentence. */

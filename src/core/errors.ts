@@ -1,4 +1,4 @@
-import type { ChangeResult } from './plan';
+import type { ChangeResult } from './model';
 
 /**
  * What a failure means to the caller: `failed` something broke, `refused` a check said no and nothing

@@ -234,3 +234,18 @@ function generalProblem(label: string): string | undefined {
   if (label.startsWith('..')) return 'A label does not start with "..".';
   return 'A label has only letters, digits, "_", "." and "-".';
 }
+
+/** What became of a chosen change. */
+export interface ChangeResult {
+  id: string;
+  /** `left`: it was there already and the same. `notReached`: something before it failed. */
+  result: 'done' | 'left' | 'failed' | 'notReached';
+  /** What was done, or why not. */
+  message?: string;
+}
+
+/** How many things of a kind were added, removed and changed. */
+export type Differences = Record<'added' | 'removed' | 'changed', number>;
+
+/** The same by name of the kind; kinds without any are left out. */
+export type DifferenceCounts = Readonly<Record<string, Differences>>;

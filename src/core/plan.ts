@@ -1,5 +1,5 @@
-import type { DifferenceCounts } from './contents/compare';
 import type {
+  DifferenceCounts,
   Backup,
   BackupScope,
   HostedBackup,
@@ -7,7 +7,8 @@ import type {
   ItemSelector,
   RestoreChoices,
 } from './model';
-import type { ProgressUpdate, SnapshotReport } from './ports';
+import type { ProgressUpdate } from './ports/run';
+import type { SnapshotReport } from './ports/snapshot';
 
 /** How much a line of a plan matters: `blocker` stops the restore, `warning` must be read, `info` is told. */
 export type PlanSeverity = 'info' | 'warning' | 'blocker';
@@ -104,15 +105,6 @@ export interface PlannedChange {
   destructive?: boolean;
   /** Names of services that are stopped for it, and started again. */
   stops?: string[];
-}
-
-/** What became of a chosen change. */
-export interface ChangeResult {
-  id: string;
-  /** `left`: it was there already and the same. `notReached`: something before it failed. */
-  result: 'done' | 'left' | 'failed' | 'notReached';
-  /** What was done, or why not. */
-  message?: string;
 }
 
 /** What an adapter found by reading much, by its own keys, and when: milliseconds since 1970. */

@@ -6,6 +6,7 @@ export * from './ports/hosted';
 export * from './ports/adapter';
 export * from './ports/snapshot';
 export * from './ports/contents';
+export * from './ports/format';
 export * from './ports/summary';
 export * from './ports/inspect';
 export * from './ports/encryption';

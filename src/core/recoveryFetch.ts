@@ -125,7 +125,7 @@ function source(
   const path = [bucket, prefix, name].filter((part) => part !== '').join('/');
   return {
     ...rclone,
-    setup: [...defined(remote, settings), `from=${shellWord(`${remote}:${path}`)}`],
+    setup: [...remoteDefinition(remote, settings), `from=${shellWord(`${remote}:${path}`)}`],
     needs: ' (first export `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`)',
   };
 }
@@ -135,10 +135,10 @@ function definitions(name: string, remotes: Remotes, above: readonly string[] = 
   const settings = remotes.get(name);
   if (settings === undefined || above.includes(name)) return [];
   const inner = /^([^/:]+):/.exec(settings['remote'] ?? '')?.[1] ?? '';
-  return [...definitions(inner, remotes, [...above, name]), ...defined(name, settings)];
+  return [...definitions(inner, remotes, [...above, name]), ...remoteDefinition(name, settings)];
 }
 
-function defined(
+function remoteDefinition(
   name: string,
   { type = '', ...settings }: Readonly<Record<string, string>>,
 ): string[] {

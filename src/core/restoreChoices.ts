@@ -1,5 +1,5 @@
-import type { ConflictPolicy, ItemSelector, RestoreChoices } from './model';
-import type { ChangeAction, ChangeResult, PlannedChange, PlanLine, RestorePlan } from './plan';
+import type { ConflictPolicy, ItemSelector, RestoreChoices, ChangeResult } from './model';
+import type { ChangeAction, PlannedChange, PlanLine, RestorePlan } from './plan';
 
 /*
  * What a person chooses for a restore object by object, as pure functions: the page, the editor and the command line

@@ -72,3 +72,19 @@ export function cfbDecipher(algorithm: number, key: Uint8Array) {
   const { node, blockBytes } = cipherOf(algorithm, 'cfb');
   return { blockBytes, decipher: createDecipheriv(node, key, Buffer.alloc(blockBytes)) };
 }
+
+/*
+ * What newer programs write, and we only read, as gpg 2.2 could not: the AEAD packet of gpg 2.4 (tag 20,
+ * draft-ietf-openpgp-rfc4880bis section 5.16) and version 2 of the protected one (RFC 9580 section 5.13.2). Both hold
+ * chunks with a tag after each, and a last tag over the length of it all.
+ */
+
+/** Decrypts one chunk. Its bytes are released before its tag is looked at. */
+export interface ChunkOpener {
+  update(bytes: Buffer): Buffer;
+  /** The last bytes; undefined when the tag is wrong. */
+  end(tag: Buffer): Buffer | undefined;
+}
+
+/** Openers of one key: each chunk has a nonce and associated data of its own. */
+export type ChunkOpeners = (nonce: Buffer, associated: Buffer) => ChunkOpener;

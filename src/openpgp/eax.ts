@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv, timingSafeEqual } from 'node:crypto';
-import type { ChunkOpeners } from './aead';
+import type { ChunkOpeners } from './ciphers';
 import { cipherOf } from './ciphers';
 import { double, xor } from './ocb';
 

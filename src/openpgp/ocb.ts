@@ -1,6 +1,6 @@
 import { createCipheriv, createDecipheriv, timingSafeEqual } from 'node:crypto';
 import { cipherOf } from './ciphers';
-import type { ChunkOpeners } from './aead';
+import type { ChunkOpeners } from './ciphers';
 
 /*
  * OCB, RFC 7253, for decrypting. Written here since VS Code for the desktop has no OCB of its own, and openpgp.js sets

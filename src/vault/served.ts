@@ -2,7 +2,7 @@ import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { rm } from './patient';
-import type { ServedMoment } from '../core/schedule/planned';
+import type { ServedMoment } from '../core/ports/vault';
 import { vaultError } from './errors';
 import { openNoFollow, renameSynced, writeNewFile } from './files';
 import { SERVED, TEMP } from './names';

@@ -1,5 +1,5 @@
 import { placeText } from '../core/copyAddress';
-import type { CopyTarget } from '../core/operations/copies';
+import type { CopyTarget } from '../core/config/policy';
 import { whyNotCopied } from '../core/policy/hosted';
 import { listText } from '../text/figures';
 import type { ClusterEntry } from './store/clusterStore';

@@ -1,6 +1,7 @@
 import type { DecryptionSecrets } from '../core/ports';
 import { readKey } from '../app/resolvedCluster';
-import { ENCRYPTION_BINDING, secretNeeds } from '../core/config/secrets';
+import { ENCRYPTION_BINDING } from '../core/config/secrets';
+import { secretNeeds } from '../core/config/secretNeeds';
 import type { Services } from './services';
 import type { ClusterEntry } from './store/clusterStore';
 import { basename } from 'node:path';

@@ -7,7 +7,6 @@ import { configuredDecryption, withDecryption } from './decryption';
 import { tellChanged } from './definitionDocuments';
 import { backupTitle, definitionUri, parseDefinitionUri } from './definitionUris';
 import type { DefinitionQuery } from './definitionUris';
-import type { BackupDocument } from './editors/backupDocument';
 import { ownerOf } from './ownerOf';
 import { withProgress } from './progress';
 import { progressText } from './progressText';
@@ -99,7 +98,7 @@ export async function readArchived(
 /** Opens a text of a backup that is open as a document of its own. */
 export async function openArchived(
   services: Services,
-  { file: path, decryption }: Pick<BackupDocument, 'file' | 'decryption'>,
+  { file: path, decryption }: { file: string; decryption: DecryptionSecrets },
   id: string,
   as: 'json' | 'compose',
 ): Promise<void> {

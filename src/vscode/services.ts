@@ -9,7 +9,7 @@ import type { StandingStore } from './store/standingStore';
 import type { ClusterTreeNode } from './tree/nodes';
 import type { ActivityTree } from './tree/activityTree';
 import type { SecretStore } from './secretStorage';
-import type { Schedules } from './schedules';
+import type { AgentState } from '../core/agent/ports';
 import type { StatusBar } from './statusBar';
 import type { Ui } from './ui';
 
@@ -32,7 +32,7 @@ export interface Services {
   runs: ScheduledRuns;
   statusBar: StatusBar;
   /** Run by this window, where its setting says so. */
-  schedules: Schedules;
+  schedules: vscode.Disposable & { state: AgentState | undefined; isRunning: boolean };
   /** Shows a cluster in its view, or one of its backups. */
   reveal: (entry: ClusterEntry, backup?: string) => Promise<void>;
   /** Rows of the *Clusters* view that a key was pressed on. */

@@ -1,7 +1,8 @@
 import * as vscode from 'vscode';
 import { editorText } from '../text/escape';
 import { commands } from '../ids';
-import type { Services } from './services';
+import type { ClusterStore } from './store/clusterStore';
+import type { StandingStore } from './store/standingStore';
 import { statusWords } from './statusWords';
 import type { StatusWords } from './statusWords';
 import { tooltip } from './tooltip';
@@ -25,7 +26,7 @@ export class StatusBar implements vscode.Disposable {
   readonly #subscriptions: vscode.Disposable;
   readonly #timer: NodeJS.Timeout;
 
-  constructor(private readonly services: Pick<Services, 'store' | 'standings'>) {
+  constructor(private readonly services: { store: ClusterStore; standings: StandingStore }) {
     this.item.name = 'Cluster Backup';
     this.item.command = commands.showState;
     const { store, standings } = services;

@@ -8,7 +8,7 @@ import { ulid } from 'ulid';
 import { prune } from '../../src/core/operations/prune';
 import type { PolicyBackup } from '../../src/core/policy/policyBackup';
 import { decide } from '../../src/core/retention/decide';
-import type { VaultRetention } from '../../src/core/retention/decide';
+import type { VaultRetention } from '../../src/core/config/policy';
 import { forecastVault } from '../../src/core/retention/forecastVault';
 import { openFolderVault } from '../../src/vault/folderVault';
 import { ofMainThread } from './measure';

@@ -4,12 +4,12 @@ import { basename, extname, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import spawn from 'cross-spawn';
+import { StringDecoder } from 'node:string_decoder';
 import { agentErrors } from '../../core/agent/problem';
 import { throwIfCancelled } from '../../core/errors';
 import type { Log } from '../../core/ports';
 import { redact } from '../../core/redact';
 import { open } from '../../vault/patient';
-import { linesOf } from './hooks';
 
 export interface HookCommand {
   /** Program and arguments. */
@@ -148,4 +148,43 @@ function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals | 0): boolean
   } catch {
     return false;
   }
+}
+
+/** How much of a hook's output is kept, in bytes. */
+export const OUTPUT_BYTES = 64 * 1024;
+
+/**
+ * Hands out what a hook prints, line by line, up to a limit; the rest is read and dropped, so that a hook is never held
+ * up by a full pipe.
+ *
+ * @param limit bytes
+ */
+export function linesOf(
+  streams: readonly Readable[],
+  line: (text: string) => void,
+  limit = OUTPUT_BYTES,
+): { end(): void } {
+  let left = limit;
+  const ends = streams.map((stream) => {
+    const decoder = new StringDecoder('utf8');
+    let rest = '';
+    stream.on('error', () => undefined);
+    stream.on('data', (chunk: Buffer) => {
+      if (left <= 0) return;
+      const taken = chunk.subarray(0, left);
+      left -= chunk.length;
+      const lines = (rest + decoder.write(taken)).split(/\r?\n/);
+      rest = lines.pop() ?? '';
+      lines.forEach(line);
+      if (left >= 0) return;
+      if (rest !== '') line(rest);
+      rest = '';
+      line(`… (cut off after ${limit} bytes)`);
+    });
+    return () => {
+      if (rest !== '') line(rest);
+      rest = '';
+    };
+  });
+  return { end: () => ends.forEach((end) => end()) };
 }

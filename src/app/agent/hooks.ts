@@ -1,12 +1,10 @@
 import { homedir } from 'node:os';
 import { dirname } from 'node:path';
-import type { Readable } from 'node:stream';
-import { StringDecoder } from 'node:string_decoder';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { AgentCluster, AgentEvent, AgentTells } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import type { Hook } from '../../core/config/policy';
-import { webhookNeed } from '../../core/config/secrets';
+import { webhookNeed } from '../../core/config/secretNeeds';
 import type { SecretLookup } from '../../core/config/secrets';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import { withOwnSignal } from '../../core/ownSignal';
@@ -174,45 +172,6 @@ function afterGrace(signal: AbortSignal, grace: number): AbortSignal {
   if (signal.aborted) start();
   else signal.addEventListener('abort', start, { once: true });
   return controller.signal;
-}
-
-/** How much of a hook's output is kept, in bytes. */
-export const OUTPUT_BYTES = 64 * 1024;
-
-/**
- * Hands out what a hook prints, line by line, up to a limit; the rest is read and dropped, so that a hook is never held
- * up by a full pipe.
- *
- * @param limit bytes
- */
-export function linesOf(
-  streams: readonly Readable[],
-  line: (text: string) => void,
-  limit = OUTPUT_BYTES,
-): { end(): void } {
-  let left = limit;
-  const ends = streams.map((stream) => {
-    const decoder = new StringDecoder('utf8');
-    let rest = '';
-    stream.on('error', () => undefined);
-    stream.on('data', (chunk: Buffer) => {
-      if (left <= 0) return;
-      const taken = chunk.subarray(0, left);
-      left -= chunk.length;
-      const lines = (rest + decoder.write(taken)).split(/\r?\n/);
-      rest = lines.pop() ?? '';
-      lines.forEach(line);
-      if (left >= 0) return;
-      if (rest !== '') line(rest);
-      rest = '';
-      line(`… (cut off after ${limit} bytes)`);
-    });
-    return () => {
-      if (rest !== '') line(rest);
-      rest = '';
-    };
-  });
-  return { end: () => ends.forEach((end) => end()) };
 }
 
 export type Environment = Readonly<Record<string, string | undefined>>;

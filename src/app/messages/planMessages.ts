@@ -1,6 +1,6 @@
-import type { ItemSelector, RestoreChoices } from '../../core/model';
+import type { ItemSelector, RestoreChoices, ChangeResult } from '../../core/model';
 import { isHosted } from '../../core/plan';
-import type { AnyPlan, ChangeResult } from '../../core/plan';
+import type { AnyPlan } from '../../core/plan';
 import { asksAnything } from '../../core/restoreChoices';
 import type { ShownError } from './fileMessages';
 

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { policySchema } from '../../core/config/policy';
 import type { EditedPolicy, SaidBy } from '../../core/config/policyText';
-import type { CopyTarget } from '../../core/operations/copies';
+import type { CopyTarget } from '../../core/config/policy';
 import type { PlanLine } from '../../core/plan';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
 import type { ProblemShown } from './problemShown';

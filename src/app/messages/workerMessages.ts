@@ -1,6 +1,5 @@
 import type { ErrorInfo } from '../../core/errors';
 import type { ProgressUpdate, SnapshotReport } from '../../core/ports';
-import type { OperationsOptions } from '../operations';
 
 /** From the caller to the process of the operations. */
 export type WorkerRequest =
@@ -47,4 +46,19 @@ export interface CheckerData {
   format: string;
   /** The bytes decide, and the format is only assumed. */
   byBytes: boolean;
+}
+
+/** What the operations need to know of the place they run in. Plain data: it crosses processes. */
+export interface OperationsOptions {
+  /** Folder of the activity journal. */
+  activities: string;
+  /** Who runs them, for the journal. */
+  by: string;
+  /** Folder whose configuration they go by, for the journal. */
+  from?: string | undefined;
+  env: Readonly<Record<string, string | undefined>>;
+  /** Folder of what adapters keep so that it outlives a crash. */
+  state: string;
+  /** Folder of the worker files, where a backup is checked in a thread of its own. */
+  workers?: string | undefined;
 }

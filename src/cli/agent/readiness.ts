@@ -1,6 +1,6 @@
 import type { AgentState } from '../../core/agent/ports';
 import type { ClusterConfig } from '../../core/config/parse';
-import type { Check } from '../checkBackups';
+import type { Check } from '../check';
 
 const EVERY_MS = 5 * 60_000;
 /** An older result no longer counts, e.g. because the next check hangs in a dead share. */

@@ -15,7 +15,8 @@ import { startServer } from './server';
 import { counted } from '../../text/figures';
 import type { ClusterConfig } from '../../core/config/parse';
 import { askClusters } from '../askClusters';
-import { checkBackups, type Check } from '../checkBackups';
+import { checkBackups } from '../checkBackups';
+import type { Check } from '../check';
 import { checkVault } from '../checkVault';
 import { ReadinessWatch } from './readiness';
 

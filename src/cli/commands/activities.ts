@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import { table, timeText } from '../../text/terminal';
 
 interface Options {

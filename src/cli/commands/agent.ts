@@ -10,10 +10,9 @@ import { kubernetesManifests } from '../agent/units/kubernetes';
 import { needsOf, ofUser } from '../agent/units/needs';
 import { swarmStack } from '../agent/units/swarm';
 import { systemdUnit } from '../agent/units/systemd';
-import type { Cli } from '../cli';
+import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { refuseLeftOut } from '../configuration';
-import type { WithCli } from '../program';
 
 interface Options {
   /** False: nothing is listened on. */

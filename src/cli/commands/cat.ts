@@ -5,7 +5,7 @@ import type { SharedThing } from '../../core/contents/share';
 import { bytesText } from '../../text/figures';
 import { cliErrors } from '../cliErrors';
 import { allPages, openContents } from '../openContents';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../source';
 import type { DecryptionOptions } from '../source';
 

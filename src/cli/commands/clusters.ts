@@ -9,7 +9,7 @@ import type { FoundBackup } from '../backups';
 import { backupDocument } from '../backupText';
 import type { BackupDocument } from '../backupText';
 import { refuseLeftOut } from '../configuration';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import { table } from '../../text/terminal';
 import { wholeNumber } from './activities';
 import { ageText } from '../../text/figures';

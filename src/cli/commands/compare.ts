@@ -1,10 +1,9 @@
 import type { Command } from 'commander';
 import { coreErrors } from '../../core/errors';
 import { unknownItem } from '../choiceOptions';
-import type { Cli } from '../cli';
+import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { clusterNamed } from '../configuration';
-import type { WithCli } from '../program';
 import { resolved } from '../secrets';
 import {
   chooseSource,

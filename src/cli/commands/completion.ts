@@ -1,9 +1,8 @@
 import { Argument } from 'commander';
 import type { Command, Option } from 'commander';
 import { listBackups } from '../backups';
-import type { Cli } from '../cli';
+import type { Cli, WithCli } from '../cli';
 import { loadConfiguration } from '../configuration';
-import type { WithCli } from '../program';
 
 /** Backups that are offered: the newest. */
 const MOST = 50;

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { coreErrors } from '../../core/errors';
 import type { ContentsGroup, ContentsItem } from '../../core/model';
 import { clusterNamed } from '../configuration';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import { resolved } from '../secrets';
 import { table } from '../../text/terminal';
 

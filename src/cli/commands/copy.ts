@@ -6,12 +6,12 @@ import { pathProblem } from '../../core/config/folderProblem';
 import { placeText, readCopyAddress, withoutLogin } from '../../core/copyAddress';
 import { whyNotCopied } from '../../core/policy/hosted';
 import { remarksOn } from '../../core/copyText';
-import type { CopyReport } from '../../core/operations/copies';
+import type { CopyReport } from '../../core/operations/copyLocation';
 import { counted, listText } from '../../text/figures';
 import { cliErrors } from '../cliErrors';
 import { clusterNamed, refuseLeftOut } from '../configuration';
 import { busyText, copyToLocations } from '../copying';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import type { Terminal } from '../terminal';
 
 interface Options {

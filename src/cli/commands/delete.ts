@@ -3,13 +3,12 @@ import { planRemoval, refuseBlockedRemoval } from '../../core/operations/remove'
 import { findAnyBackup } from '../backups';
 import type { FoundBackup } from '../backups';
 import { backupDetails, backupDocument } from '../backupText';
-import type { Cli } from '../cli';
+import type { Cli, WithCli } from '../cli';
 import { refOf } from '../hosted';
 import type { FoundHosted } from '../hosted';
 import { hostedRemoveText } from '../hostedText';
 import { planLinesText } from '../planText';
 import { confirmByTyping, needConfirmation } from '../prompt';
-import type { WithCli } from '../program';
 
 interface Options {
   yes?: boolean;

@@ -1,14 +1,13 @@
 import type { Command } from 'commander';
 import { STDIN } from '../../app/stdin';
 import { countByKind } from '../../core/contents/compare';
-import type { Differences } from '../../core/contents/compare';
-import type { Cli } from '../cli';
+import type { Differences } from '../../core/model';
+import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { clusterNamed } from '../configuration';
 import { counted } from '../../text/figures';
 import { allPages, openContents } from '../openContents';
 import type { OpenedContents } from '../openContents';
-import type { WithCli } from '../program';
 import { resolved } from '../secrets';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../source';
 import type { DecryptionOptions } from '../source';

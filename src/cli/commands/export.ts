@@ -4,16 +4,15 @@ import { join, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { Command } from 'commander';
 import { throwIfCancelled } from '../../core/errors';
-import { checkStored } from '../../core/operations/verify';
+import { checkStored } from '../../core/operations/verifySource';
 import { vaultError } from '../../vault/errors';
 import { findBackup } from '../backups';
 import type { FoundBackup } from '../backups';
 import { backupDocument } from '../backupText';
 import { counted } from '../../text/figures';
-import type { Cli } from '../cli';
+import type { Cli, WithCli } from '../cli';
 import { cliErrors, EXIT } from '../cliErrors';
 import { openContents } from '../openContents';
-import type { WithCli } from '../program';
 import { sourceDocument, withDecryptionOptions } from '../source';
 import type { DecryptionOptions } from '../source';
 

@@ -4,7 +4,7 @@ import { comparePaths } from '../../core/contents/pathIndex';
 import type { Found } from '../../core/contents/search';
 import { filesLeftText } from '../../text/figures';
 import { allPages, openContents } from '../openContents';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../source';
 import type { DecryptionOptions } from '../source';
 

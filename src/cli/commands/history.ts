@@ -4,7 +4,7 @@ import type { Version } from '../../core/contents/history';
 import { bytesText } from '../../text/figures';
 import { listBackups } from '../backups';
 import { clusterNamed } from '../configuration';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import { backupSource, decryptionOf, withDecryptionOptions } from '../source';
 import type { DecryptionOptions } from '../source';
 import { table, timeText } from '../../text/terminal';

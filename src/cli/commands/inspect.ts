@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { fromErrorInfo, toErrorInfo } from '../../core/errors';
 import type { KeysQuery } from '../../core/ports';
 import { cliErrors } from '../cliErrors';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import {
   chooseSource,
   decryptionOf,

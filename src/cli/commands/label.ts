@@ -3,7 +3,7 @@ import { coreErrors } from '../../core/errors';
 import { labelProblem } from '../../core/model';
 import { findBackup } from '../backups';
 import { backupDocument } from '../backupText';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 
 export function labelCommand(program: Command, withCli: WithCli): void {
   program

@@ -9,8 +9,7 @@ import type { HostedList } from '../hosted';
 import type { VaultProblem } from '../../core/ports';
 import { hostedTable } from '../hostedText';
 import { policyFacts } from '../policyFacts';
-import type { WithCli } from '../program';
-import type { Cli } from '../cli';
+import type { WithCli, Cli } from '../cli';
 import { wholeNumber } from './activities';
 import { addressOf } from './copy';
 

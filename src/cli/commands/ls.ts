@@ -3,7 +3,7 @@ import { notThere } from '../../core/contents/errors';
 import type { ContentsEntry } from '../../core/ports';
 import { bytesText, counted } from '../../text/figures';
 import { allPages, openContents } from '../openContents';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../source';
 import type { DecryptionOptions } from '../source';
 import { table } from '../../text/terminal';

@@ -3,7 +3,7 @@ import { findBackup } from '../backups';
 import type { FoundBackup } from '../backups';
 import { backupDocument } from '../backupText';
 import type { BackupDocument } from '../backupText';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 
 const BACKUPS = 'IDs, at least 6 characters of their start or end, or file names';
 

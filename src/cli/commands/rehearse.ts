@@ -2,12 +2,11 @@ import type { Command } from 'commander';
 import type { ResolvedCluster } from '../../app/resolvedCluster';
 import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
 import type { HostedRef } from '../../core/model';
-import type { Cli } from '../cli';
+import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { listBackups } from '../backups';
 import { findHosted, hostedCluster, refOf } from '../hosted';
 import { planText } from '../planText';
-import type { WithCli } from '../program';
 import { ask, confirmByTyping, needConfirmation } from '../prompt';
 import {
   backupSource,

@@ -4,7 +4,7 @@ import type { ResolvedCluster } from '../../app/resolvedCluster';
 import { STDIN } from '../../app/stdin';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import { NO_ROOM } from '../../core/operations/planRestore';
-import type { RestoreResult } from '../../core/operations/restore';
+import type { RestoreResult } from '../../core/operations/itemisedRestore';
 import { isHosted } from '../../core/plan';
 import type { AnyPlan } from '../../core/plan';
 import type { DecryptionSecrets } from '../../core/ports';
@@ -13,7 +13,7 @@ import { answerPlan } from '../answerPlan';
 import { confirmationText, resultsTable } from '../changesText';
 import { choicesOf, refuseUnknown, withChoiceOptions } from '../choiceOptions';
 import type { ChoiceOptions } from '../choiceOptions';
-import type { Cli } from '../cli';
+import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { clusterNamed } from '../configuration';
 import { confirmByTyping, needConfirmation, ask } from '../prompt';
@@ -23,7 +23,6 @@ import { hostedProblems } from '../hostedText';
 import { readPayloads, withPayloadOptions } from '../payloads';
 import type { PayloadOptions } from '../payloads';
 import { afterwardsLines, checksText, nothingToDo, planText } from '../planText';
-import type { WithCli } from '../program';
 import { fromVariable, resolved } from '../secrets';
 import {
   chooseSource,

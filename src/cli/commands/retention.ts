@@ -7,7 +7,7 @@ import { policyProblems } from '../../core/retention/settings';
 import type { RetainedBackup } from '../../core/retention/settings';
 import { cliErrors } from '../cliErrors';
 import { planLinesText } from '../planText';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import { confirmByTyping, needConfirmation } from '../prompt';
 import { datesTable, listTable, policyText, settingsText } from '../retentionText';
 import { indented } from '../../text/terminal';

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { recoverySheet } from '../../core/recoverySheet';
 import type { SheetCluster } from '../../core/recoverySheet';
 import { clusterNamed, refuseLeftOut } from '../configuration';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import { sheetOf } from '../sheetOf';
 
 interface Options {

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { findAnyBackup } from '../backups';
 import { backupDetails, backupDocument } from '../backupText';
 import { policyFactsOf } from '../policyFacts';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import { showHosted } from './hosted';
 
 export function showCommand(program: Command, withCli: WithCli): void {

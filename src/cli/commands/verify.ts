@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { fromErrorInfo } from '../../core/errors';
 import { lacksText } from '../../core/model';
 import { cliErrors } from '../cliErrors';
-import type { WithCli } from '../program';
+import type { WithCli } from '../cli';
 import {
   chooseSource,
   decryptionOf,

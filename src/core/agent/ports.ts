@@ -3,7 +3,7 @@ import type { ErrorInfo } from '../errors';
 import type { Verification } from '../model';
 import type { PruneResult } from '../operations/prune';
 import type { PolicyBackup } from '../policy/policyBackup';
-import type { RetentionStop } from '../retention/decide';
+import type { RetentionStop } from '../retention/guards';
 import type { Standing } from '../policy/standing';
 import type { Clock, Log } from '../ports';
 

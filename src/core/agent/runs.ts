@@ -2,7 +2,7 @@ import type { PolicyConfig } from '../config/policy';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import { withOwnSignal } from '../ownSignal';
-import type { RetentionStop } from '../retention/decide';
+import type { RetentionStop } from '../retention/guards';
 import type { Due } from '../schedule/planned';
 import { Pause, firstPause, pauseAfter } from './backOff';
 import type { Failure, Notice, NoticeBook } from './noticeBook';

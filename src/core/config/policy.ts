@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import type { CopyTarget } from '../operations/copies';
 import type { SystemDefinition } from '../ports';
 import { intervalProblem } from '../retention/interval';
 import { policyProblems } from '../retention/settings';
@@ -214,4 +213,18 @@ export function policyDoubts({ schedules = [] }: PolicyConfig = {}): PolicyFault
 
 function pathOf(field: string): (string | number)[] {
   return field.split('.').map((part) => (/^\d+$/.test(part) ? Number(part) : part));
+}
+
+/** What of a policy says how long backups are kept. */
+export type VaultRetention = Pick<
+  PolicyConfig,
+  'schedules' | 'manualCount' | 'maxBackups' | 'timeZone' | 'smallerBy'
+>;
+
+/** Where copies go, and how long they stay there. */
+export interface CopyTarget {
+  /** As `readCopyAddress` takes it. */
+  to: string;
+  /** Where left out, they stay as long as the policy says of those in the vault. */
+  keep?: VaultRetention | undefined;
 }

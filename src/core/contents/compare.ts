@@ -1,6 +1,7 @@
 import { throwIfCancelled } from '../errors';
 import type { Contents, ContentsQuery, Thing } from '../ports';
 import { comparePaths } from './pathIndex';
+import type { Differences, DifferenceCounts } from '../model';
 
 /** A thing that is not in both trees, or not the same in both. */
 export interface Difference {
@@ -8,12 +9,6 @@ export interface Difference {
   path: string;
   kind: string;
 }
-
-/** How many things of a kind were added, removed and changed. */
-export type Differences = Record<Difference['change'], number>;
-
-/** The same by name of the kind; kinds without any are left out. */
-export type DifferenceCounts = Readonly<Record<string, Differences>>;
 
 /**
  * What is other in `after` than in `before`, in the order of the paths. Both are gone along once, side by side: it takes

@@ -4,7 +4,7 @@ import type { Backup, Manifest } from '../model';
 import type { Encryptor, RunContext, SnapshotFormat, Vault } from '../ports';
 import { createHash } from 'node:crypto';
 import type { StoredSource } from './source';
-import { verifySource } from './verify';
+import { verifySource } from './verifySource';
 
 export interface AdoptOptions {
   /** System and format of the cluster the file is adopted for. */

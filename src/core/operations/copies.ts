@@ -1,79 +1,9 @@
 import { throwIfCancelled, toErrorInfo } from '../errors';
-import type { ErrorInfo } from '../errors';
-import type { Backup } from '../model';
-import type { VaultRetention } from '../retention/decide';
-import type { CopyStore, Progress, ProgressUpdate, RunContext, Vault } from '../ports';
+import type { CopyTarget } from '../config/policy';
+import type { Progress, ProgressUpdate, RunContext } from '../ports';
 import { updateLocation } from './copyLocation';
 import { isUnwritable } from './whereWritable';
-
-/** Where copies go, and how long they stay there. */
-export interface CopyTarget {
-  /** As `readCopyAddress` takes it. */
-  to: string;
-  /** Where left out, they stay as long as the policy says of those in the vault. */
-  keep?: VaultRetention | undefined;
-}
-
-/** A copy that exists, but can't be read: nobody knows whether it is intact. It is neither copied again nor deleted. */
-export interface UnreadableCopy {
-  /** Of its file at the location: `prod/prod-20261220T090000Z-7f3k2a.snap`. */
-  name: string;
-  /** Undefined if there is only a manifest. */
-  bytes?: number | undefined;
-  /** Of the backup in the vault that it is a copy of, if there is one. */
-  id?: string;
-  /** In the words of the storage service, and what has to be allowed. */
-  error: ErrorInfo;
-}
-
-/** The result for one location. */
-export interface CopyReport {
-  to: string;
-  /** Ids of what was copied now, and of copies that went by the policy. */
-  copied: string[];
-  removed: string[];
-  /** How many backups of the vault have a copy there now. Missing if the location could not be listed. */
-  stored?: number;
-  /** What the place itself keeps, whatever the policy says. */
-  rule?: string;
-  /** Copies that can't be read. */
-  unreadable?: UnreadableCopy[];
-  /** Ids of expired copies that the location does not let us delete, and why. The new copies were made. */
-  notRemoved?: { ids: string[]; error: ErrorInfo };
-  /** Why backups were not copied, or not all. */
-  error?: ErrorInfo;
-}
-
-/** A copy as it lies there. */
-export interface Copied {
-  backup: Backup;
-  /** Of its file, at the place. */
-  name: string;
-}
-
-/** What a location has. A location that could not be listed has no listing: nothing is known of its copies. */
-export interface CopyListing {
-  /** Newest first. */
-  copies: Copied[];
-  unreadable: UnreadableCopy[];
-}
-
-export interface CopyParts {
-  vault: Vault;
-  cluster: string;
-  targets: readonly CopyTarget[];
-  /** How long backups stay in the vault. */
-  policy?: VaultRetention | undefined;
-  open: (to: string) => Promise<CopyStore>;
-  /** @param where `folders`: those of the cluster at the location */
-  list: (
-    store: CopyStore,
-    where: { to: string; folders: readonly string[] },
-    context: RunContext,
-  ) => Promise<CopyListing>;
-  /** Called with the result for each location as soon as it is known; the slowest one may take hours. */
-  onReport?: ((report: CopyReport) => void | Promise<void>) | undefined;
-}
+import type { CopyReport, CopyParts } from './copyLocation';
 
 /**
  * Brings the copies of a cluster's backups up to date: what lies in the vault and not at the place is copied there, the

@@ -4,9 +4,10 @@ import type { Backup, Manifest } from '../model';
 import { policyBackup } from '../policy/policyBackup';
 import { decide } from '../retention/decide';
 import type { CopyStore, RunContext, Vault } from '../ports';
-import type { Copied, CopyParts, CopyReport, CopyTarget, UnreadableCopy } from './copies';
+import type { CopyTarget, VaultRetention } from '../config/policy';
 import { forgetCopy, noteCopy } from './copyNotes';
 import { isUnwritable } from './whereWritable';
+import type { ErrorInfo } from '../errors';
 
 const MANIFEST = '.manifest.json';
 
@@ -325,3 +326,64 @@ const isSound = ({ state, manifest }: Backup): boolean =>
 const isWhole = ({ backup }: Copied): boolean => isSound(backup);
 /** A manifest alone is what is left of a deletion that was cut off. */
 const isLeft = ({ backup }: Copied): boolean => backup.state === 'missing';
+
+/** A copy that exists, but can't be read: nobody knows whether it is intact. It is neither copied again nor deleted. */
+export interface UnreadableCopy {
+  /** Of its file at the location: `prod/prod-20261220T090000Z-7f3k2a.snap`. */
+  name: string;
+  /** Undefined if there is only a manifest. */
+  bytes?: number | undefined;
+  /** Of the backup in the vault that it is a copy of, if there is one. */
+  id?: string;
+  /** In the words of the storage service, and what has to be allowed. */
+  error: ErrorInfo;
+}
+
+/** The result for one location. */
+export interface CopyReport {
+  to: string;
+  /** Ids of what was copied now, and of copies that went by the policy. */
+  copied: string[];
+  removed: string[];
+  /** How many backups of the vault have a copy there now. Missing if the location could not be listed. */
+  stored?: number;
+  /** What the place itself keeps, whatever the policy says. */
+  rule?: string;
+  /** Copies that can't be read. */
+  unreadable?: UnreadableCopy[];
+  /** Ids of expired copies that the location does not let us delete, and why. The new copies were made. */
+  notRemoved?: { ids: string[]; error: ErrorInfo };
+  /** Why backups were not copied, or not all. */
+  error?: ErrorInfo;
+}
+
+/** A copy as it lies there. */
+export interface Copied {
+  backup: Backup;
+  /** Of its file, at the place. */
+  name: string;
+}
+
+/** What a location has. A location that could not be listed has no listing: nothing is known of its copies. */
+export interface CopyListing {
+  /** Newest first. */
+  copies: Copied[];
+  unreadable: UnreadableCopy[];
+}
+
+export interface CopyParts {
+  vault: Vault;
+  cluster: string;
+  targets: readonly CopyTarget[];
+  /** How long backups stay in the vault. */
+  policy?: VaultRetention | undefined;
+  open: (to: string) => Promise<CopyStore>;
+  /** @param where `folders`: those of the cluster at the location */
+  list: (
+    store: CopyStore,
+    where: { to: string; folders: readonly string[] },
+    context: RunContext,
+  ) => Promise<CopyListing>;
+  /** Called with the result for each location as soon as it is known; the slowest one may take hours. */
+  onReport?: ((report: CopyReport) => void | Promise<void>) | undefined;
+}

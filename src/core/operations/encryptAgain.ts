@@ -6,7 +6,7 @@ import type { Backup } from '../model';
 import type { DecryptionSecrets, EncryptionRequest, Encryptor, RunContext, Vault } from '../ports';
 import { pipeToWriter } from './streams';
 import { openPlain } from './source';
-import { checkStored, verifyErrors } from './verify';
+import { checkStored, verifyErrors } from './verifySource';
 
 export interface EncryptAgainParts {
   vault: Vault;

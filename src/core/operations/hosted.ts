@@ -7,7 +7,7 @@ import { checkRequest, keepFrom } from './backup';
 import type { BackupOptions } from './backup';
 import type { ClusterParts } from './context';
 import { refuseBlocked, refuseForeign, refuseOther } from './planGuards';
-import type { RestoreResult } from './restore';
+import type { RestoreResult } from './itemisedRestore';
 import { finishInterrupted } from './resume';
 import { lockWhereWritable } from './whereWritable';
 

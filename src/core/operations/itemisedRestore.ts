@@ -1,10 +1,10 @@
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { coreErrors } from '../errors';
-import type { ChangeResult, PlannedChange, RestorePlan } from '../plan';
-import type { ItemisedAdapter, RunContext } from '../ports';
+import type { PlannedChange, RestorePlan } from '../plan';
+import type { ChangeResult, HostedBackup } from '../model';
+import type { ItemisedAdapter, RunContext, RestoreCheck } from '../ports';
 import type { ClusterParts } from './context';
 import { hasWork, openHead } from './planRestore';
-import type { RestoreOptions, RestoreResult } from './restore';
 import type { StoredSource } from './source';
 
 /** A backup's bytes that end only when they have been checked. */
@@ -114,4 +114,23 @@ function refuseIncomplete(
 function some(list: readonly string[]): string {
   const more = list.length - NAMED;
   return list.slice(0, NAMED).join(', ') + (more > 0 ? ` and ${more} more` : '');
+}
+
+export interface RestoreOptions {
+  /** The plan that the person saw and confirmed. */
+  plan: RestorePlan;
+  /** Secrets to check with afterwards, where the restore brings other tokens back. */
+  checkSecrets?: Readonly<Record<string, string>> | undefined;
+  /** The payloads that the plan was made with. */
+  payloads?: Readonly<Record<string, string>> | undefined;
+}
+
+export interface RestoreResult {
+  /** Id of the backup of the state before. */
+  safetyBackup?: string;
+  checks: RestoreCheck[];
+  /** Object by object, where the system is restored so. */
+  changes?: ChangeResult[];
+  /** The backup as its platform tells of it afterwards, where that restored it. */
+  hosted?: HostedBackup;
 }

@@ -8,8 +8,8 @@ import type { ItemisedPlan, RunContext, SnapshotReport, WholePlan } from '../por
 import type { ClusterParts } from './context';
 import { openPlain } from './source';
 import type { StoredSource } from './source';
-import { isDamageCode, verifySource } from './verify';
-import type { VerifyResult } from './verify';
+import { isDamageCode, verifySource } from './verifySource';
+import type { VerifyResult } from './verifySource';
 import { isUnwritable } from './whereWritable';
 
 /** Adapters give an item this ending of its code when the tokens in use may stop working. */

@@ -7,7 +7,8 @@ import {
 } from '../errors';
 import { policyBackup } from '../policy/policyBackup';
 import { decide } from '../retention/decide';
-import type { RetentionStop, VaultRetention } from '../retention/decide';
+import type { RetentionStop } from '../retention/guards';
+import type { VaultRetention } from '../config/policy';
 import { isVerified, isWhole } from '../retention/guards';
 import type { Manifest } from '../model';
 import type { PolicyBackup } from '../policy/policyBackup';

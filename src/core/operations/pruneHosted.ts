@@ -1,7 +1,7 @@
 import { throwIfCancelled } from '../errors';
 import { decideHosted } from '../policy/hosted';
 import type { RunContext } from '../ports';
-import type { VaultRetention } from '../retention/decide';
+import type { VaultRetention } from '../config/policy';
 import type { ClusterParts } from './context';
 import { hostedOf, lockedFor, unsupported } from './hosted';
 import { planHostedRemove, refuseBlockedRemoval } from './remove';

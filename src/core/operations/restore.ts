@@ -1,40 +1,21 @@
 import { Readable } from 'node:stream';
 import { ClusterBackupError, coreErrors, throwIfCancelled, toErrorInfo } from '../errors';
 import { lacksText } from '../model';
-import type { Backup, BackupScope, HostedBackup } from '../model';
-import type { ChangeResult, RestorePlan } from '../plan';
+import type { Backup, BackupScope } from '../model';
+import type { RestorePlan } from '../plan';
 import { isItemised, restoresFromVault } from '../ports';
-import type { RestoreCheck, RunContext, Vault, WholeRequest } from '../ports';
+import type { RunContext, Vault, WholeRequest } from '../ports';
 import { backUpLocked } from './backup';
 import type { ClusterParts } from './context';
 import { restoreItems } from './itemisedRestore';
-import type { CheckedStream } from './itemisedRestore';
+import type { CheckedStream, RestoreOptions, RestoreResult } from './itemisedRestore';
 import { refuseBlocked, refuseForeign, refuseOther } from './planGuards';
 import { notRestored, planFingerprint } from './planRestore';
 import { finishInterrupted } from './resume';
 import { openPlain } from './source';
 import type { StoredSource } from './source';
-import { verifySource } from './verify';
+import { verifySource } from './verifySource';
 import { isUnwritable, lockWhereWritable, whereWritable } from './whereWritable';
-
-export interface RestoreOptions {
-  /** The plan that the person saw and confirmed. */
-  plan: RestorePlan;
-  /** Secrets to check with afterwards, where the restore brings other tokens back. */
-  checkSecrets?: Readonly<Record<string, string>> | undefined;
-  /** The payloads that the plan was made with. */
-  payloads?: Readonly<Record<string, string>> | undefined;
-}
-
-export interface RestoreResult {
-  /** Id of the backup of the state before. */
-  safetyBackup?: string;
-  checks: RestoreCheck[];
-  /** Object by object, where the system is restored so. */
-  changes?: ChangeResult[];
-  /** The backup as its platform tells of it afterwards, where that restored it. */
-  hosted?: HostedBackup;
-}
 
 /**
  * Carries out a confirmed plan: a safety backup of the present state, then the restore, then the check that

@@ -5,7 +5,7 @@ import type { PolicyBackup } from '../policy/policyBackup';
 import type { RunContext, Vault } from '../ports';
 import { lastGood } from '../retention/guards';
 import { VERSION } from '../version';
-import { damagedAt, damageOf } from './verify';
+import { damagedAt, damageOf } from './verifySource';
 
 /** So old (ms) a check may be for others to be deleted on the strength of it. */
 const OLD = 7 * 86_400_000;

@@ -9,7 +9,7 @@ import { destructiveLines } from '../restoreChoices';
 import { nextCheck } from '../schedule/checks';
 import type { CheckRhythm } from '../schedule/checks';
 import { hadItsBackup } from '../schedule/planned';
-import type { ServedMoment } from '../schedule/planned';
+import type { ServedMoment } from '../ports/vault';
 import { announces } from '../backupQuestions';
 import { backUpLocked, blockedBackup, checkRequest, planBackup } from './backup';
 import type { ClusterParts } from './context';

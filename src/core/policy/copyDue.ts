@@ -1,4 +1,4 @@
-import type { CopyTarget } from '../operations/copies';
+import type { CopyTarget } from '../config/policy';
 import type { PolicyBackup } from './policyBackup';
 
 /** How long (ms) a copy may take before it counts as overdue: that of a large backup by a slow line takes hours. */

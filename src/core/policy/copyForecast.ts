@@ -1,8 +1,7 @@
-import type { CopyTarget } from '../operations/copies';
-import type { VaultRetention } from '../retention/decide';
+import type { CopyTarget, VaultRetention } from '../config/policy';
 import { forecastVault, presentInVault, storageOver } from '../retention/forecastVault';
 import { isSound } from '../retention/guards';
-import type { Rhythm } from '../schedule/planned';
+import type { Rhythm } from '../schedule/moments';
 import type { PolicyBackup } from './policyBackup';
 
 /** What lies at a place of copies and will, as far as the vault knows of it. */

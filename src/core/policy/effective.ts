@@ -1,6 +1,7 @@
 import type { EditedPolicy } from '../config/policyText';
 import { decide } from '../retention/decide';
-import type { RetentionStop, VaultRetention } from '../retention/decide';
+import type { RetentionStop } from '../retention/guards';
+import type { VaultRetention } from '../config/policy';
 import type { PolicyBackup } from './policyBackup';
 
 /** What counts for a cluster: its own fields over the file's. */

@@ -1,7 +1,8 @@
 import type { HostedBackup } from '../model';
 import type { SystemDefinition } from '../ports';
 import { decide } from '../retention/decide';
-import type { RetentionDecisions, VaultRetention } from '../retention/decide';
+import type { RetentionDecisions } from '../retention/decide';
+import type { VaultRetention } from '../config/policy';
 import type { PolicyBackup } from './policyBackup';
 
 /** Whether backups of a mode, the system's first where none is named, stay on the platform. */

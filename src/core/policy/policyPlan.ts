@@ -5,7 +5,7 @@ import { editPolicy, readPolicy } from '../config/policyText';
 import type { EditedPolicy, WrittenPolicy } from '../config/policyText';
 import type { PlanLine } from '../plan';
 import type { SystemDefinition } from '../ports';
-import type { VaultRetention } from '../retention/decide';
+import type { VaultRetention } from '../config/policy';
 import { policyProblems } from '../retention/settings';
 import { effectivePolicy, goingNow } from './effective';
 import type { PolicyBackup } from './policyBackup';

@@ -6,14 +6,14 @@ import type {
   Inventory,
   Manifest,
   RestoreChoices,
+  ChangeResult,
 } from '../model';
-import type { ChangeResult, Looks, PlannedChange, RestorePlanItem } from '../plan';
+import type { Looks, PlannedChange, RestorePlanItem } from '../plan';
 import type { Recovery } from '../recovery';
 import type { BackupPlan, BackupRequest, BackupSource } from './backup';
 import type { HostedBackups, HostedRetention } from './hosted';
 import type { RunContext } from './run';
 import type { SnapshotReport } from './snapshot';
-import type { SetupOption } from './system';
 
 export interface RestoreCheck {
   /** E.g. `KVS`. */
@@ -182,4 +182,12 @@ export function isItemised(
 /** Whether what the vault holds of it can be restored at all. */
 export function restoresFromVault(adapter: Adapter): adapter is WholeAdapter | ItemisedAdapter {
   return isItemised(adapter) || 'planRestore' in adapter;
+}
+
+/** A value of *Add Cluster* that a cluster offers. */
+export interface SetupOption {
+  value: string;
+  label: string;
+  description?: string;
+  detail?: string;
 }

@@ -1,7 +1,6 @@
 import type { ErrorInfo } from '../errors';
 import type { Manifest } from '../model';
-import type { SnapshotChecker } from './snapshot';
-import type { FileKind } from './system';
+import type { SnapshotChecker, FileKind } from './snapshot';
 
 /** What is known of a backup before it is read. */
 export interface KnownFile {

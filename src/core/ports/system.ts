@@ -3,7 +3,8 @@ import type { RestoreChoices } from '../model';
 import type { Adapter } from './adapter';
 import type { Contents, Scratch } from './contents';
 import type { RunContext } from './run';
-import type { SnapshotFormat, SnapshotReport } from './snapshot';
+import type { SnapshotReport, FileKind } from './snapshot';
+import type { SnapshotFormat } from './format';
 
 /** A way in which a system can be backed up. */
 export interface BackupModeInfo {
@@ -102,13 +103,6 @@ export interface Capabilities {
   };
 }
 
-/** What a file is, as far as its beginning tells. */
-export interface FileKind {
-  id: string;
-  /** For people: "Swarm backup". */
-  title: string;
-}
-
 /** The files that a system's backups are, as far as they are known without their reader. */
 export interface FormatInfo {
   /** As manifests name it. */
@@ -182,14 +176,6 @@ export type SetupQuestion =
         ask?: readonly SetupQuestion[];
       }[];
     };
-
-/** A value of *Add Cluster* that a cluster offers. */
-export interface SetupOption {
-  value: string;
-  label: string;
-  description?: string;
-  detail?: string;
-}
 
 /** A cluster that *Add Cluster* offers by itself, as if the first questions had been answered so. */
 export interface FoundCluster {

@@ -1,7 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { ErrorInfo } from '../errors';
 import type { Backup, Manifest } from '../model';
-import type { ServedMoment } from '../schedule/planned';
 
 /** A manifest as a writer is given it; the vault adds what it counted itself. */
 export type NewManifest = Omit<Manifest, 'bytes' | 'file' | 'sha256'> & {
@@ -100,4 +99,11 @@ export interface Vault {
   recover(cluster?: string): Promise<string[]>;
   /** Calls back (debounced) when the folder changes, whoever changed it. */
   watch(listener: () => void): { dispose(): void };
+}
+
+/** Which planned moment got the last backup of a schedule. Milliseconds since 1970. */
+export interface ServedMoment {
+  moment: number;
+  /** When that one was begun, by the clock of that time. */
+  at: number;
 }

@@ -1,4 +1,3 @@
-import type { ForecastBackup } from './forecast';
 import { isWhole, lastRestored } from './guards';
 import { holdsOf } from './holds';
 import type { Hold, KeptBackup, PolicyCalendar } from './holds';
@@ -147,4 +146,21 @@ function told(
     })),
     ...(at > until ? {} : { why }),
   };
+}
+
+/** A backup that is there or will be, and how long. */
+export interface ForecastBackup {
+  /** Of an existing one; else made of the moment at which it will be made. */
+  id: string;
+  made: Date;
+  /** When it goes; undefined: not before the end of the forecast. Never before the forecast begins. */
+  until: Date | undefined;
+  automated: boolean;
+  existing: boolean;
+  /** Intervals of the schedules that keep it, in the policy's order; `manual` for one made by hand. */
+  heldBy: string[];
+  /** All that hold it, also only until the next one is made, with the end of each: `heldAt` asks for a date. */
+  holds: { by: string; until: Date | undefined }[];
+  /** Why it goes; left out where it stays. */
+  why?: string;
 }

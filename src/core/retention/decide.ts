@@ -1,16 +1,11 @@
-import type { PolicyConfig } from '../config/policy';
+import type { VaultRetention } from '../config/policy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { dateWords } from './decideWords';
 import { stopOf } from './guards';
 import { judge } from './judge';
 import type { Held } from './judge';
 import { sortedByAge } from './order';
-
-/** What of a policy says how long backups are kept. */
-export type VaultRetention = Pick<
-  PolicyConfig,
-  'schedules' | 'manualCount' | 'maxBackups' | 'timeZone' | 'smallerBy'
->;
+import type { RetentionStop } from './guards';
 
 /** What becomes of one backup, and why. */
 export interface RetentionDecision {
@@ -25,13 +20,6 @@ export interface RetentionDecision {
   holds: readonly string[];
   /** In words, for a row: "newest of its day (1d, 3rd of 7), …" or "6 newer of 1h". */
   why: string;
-}
-
-/** Why nothing goes for now, though something would. */
-export interface RetentionStop {
-  code: 'noPolicy' | 'newestUnverified' | 'newestDamaged' | 'newestMissing' | 'newestSmaller';
-  text: string;
-  next: string;
 }
 
 export interface RetentionDecisions {

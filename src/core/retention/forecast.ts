@@ -1,36 +1,8 @@
 import { courseOf } from './course';
-import type { Entry } from './course';
+import type { Entry, ForecastBackup } from './course';
 import { addInterval, compareIntervals } from './interval';
 import { soundSchedules } from './rule';
-import type { RetainedBackup, RetentionPolicy } from './settings';
-
-/** A backup that is there already. */
-export interface ExistingBackup {
-  id: string;
-  /** ISO 8601. */
-  created: string;
-  /** Made by a schedule, not by hand. */
-  automated: boolean;
-  /** When the platform says that it goes, ISO 8601. */
-  expires?: string;
-}
-
-/** A backup that is there or will be, and how long. */
-export interface ForecastBackup {
-  /** Of an existing one; else made of the moment at which it will be made. */
-  id: string;
-  made: Date;
-  /** When it goes; undefined: not before the end of the forecast. Never before the forecast begins. */
-  until: Date | undefined;
-  automated: boolean;
-  existing: boolean;
-  /** Intervals of the schedules that keep it, in the policy's order; `manual` for one made by hand. */
-  heldBy: string[];
-  /** All that hold it, also only until the next one is made, with the end of each: `heldAt` asks for a date. */
-  holds: { by: string; until: Date | undefined }[];
-  /** Why it goes; left out where it stays. */
-  why?: string;
-}
+import type { RetainedBackup, RetentionPolicy, ExistingBackup } from './settings';
 
 /**
  * Which backups there will be under a policy, and how long each: a pure function of policy, backups and time.

@@ -1,12 +1,11 @@
 import type { PolicyBackup } from '../policy/policyBackup';
-import type { Rhythm } from '../schedule/planned';
+import type { Rhythm } from '../schedule/moments';
 import { momentsOf } from '../schedule/moments';
 import { dueOf } from '../schedule/planned';
 import { courseOf } from './course';
-import type { Entry, Span } from './course';
+import type { Entry, Span, ForecastBackup } from './course';
 
-import type { VaultRetention } from './decide';
-import type { ForecastBackup } from './forecast';
+import type { VaultRetention } from '../config/policy';
 import { isSound } from './guards';
 import { olderFirst } from './order';
 

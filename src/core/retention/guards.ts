@@ -1,6 +1,6 @@
 import type { PlanLine } from '../plan';
 import type { PolicyBackup } from '../policy/policyBackup';
-import type { RetentionStop, VaultRetention } from './decide';
+import type { VaultRetention } from '../config/policy';
 import type { DateWords } from './decideWords';
 
 /** How much smaller, in percent, the newest backup may be than the one before where the policy does not say. */
@@ -162,4 +162,11 @@ export function beforeDeletion(
         ]
       : []),
   ];
+}
+
+/** Why nothing goes for now, though something would. */
+export interface RetentionStop {
+  code: 'noPolicy' | 'newestUnverified' | 'newestDamaged' | 'newestMissing' | 'newestSmaller';
+  text: string;
+  next: string;
 }

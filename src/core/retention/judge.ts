@@ -1,5 +1,5 @@
 import type { PolicyBackup } from '../policy/policyBackup';
-import type { VaultRetention } from './decide';
+import type { VaultRetention } from '../config/policy';
 import type { DateWords } from './decideWords';
 import { isSound, staying } from './guards';
 import { KINDS, kindOf } from './kinds';

@@ -1,5 +1,4 @@
-import type { ExistingBackup } from './forecast';
-import type { RetentionPolicy } from './settings';
+import type { ExistingBackup, RetentionPolicy } from './settings';
 
 type Limit = keyof Pick<RetentionPolicy, 'manualCount' | 'maxBackups'>;
 type Limited = Pick<ExistingBackup, 'created' | 'automated'>;

@@ -1,5 +1,4 @@
 import type { PlanLine } from '../plan';
-import type { ExistingBackup } from './forecast';
 import { intervalProblem } from './interval';
 import type { Whose } from './interval';
 
@@ -130,4 +129,15 @@ function scheduleProblems(
 
 function isCount(value: number, least: number): boolean {
   return Number.isSafeInteger(value) && value >= least;
+}
+
+/** A backup that is there already. */
+export interface ExistingBackup {
+  id: string;
+  /** ISO 8601. */
+  created: string;
+  /** Made by a schedule, not by hand. */
+  automated: boolean;
+  /** When the platform says that it goes, ISO 8601. */
+  expires?: string;
 }

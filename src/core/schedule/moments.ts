@@ -6,7 +6,7 @@ import {
   startOfBucket,
 } from '../retention/interval';
 import { wallOf } from '../retention/zone';
-import type { Rhythm } from './planned';
+import type { PolicyConfig } from '../config/policy';
 
 const SECOND = 1000;
 const MINUTE = 60 * SECOND;
@@ -95,3 +95,6 @@ export function partOf(key: string, moment: number): number {
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
   return ((hash ^ (hash >>> 16)) >>> 0) / 2 ** 32;
 }
+
+/** What of a policy says when backups are made. */
+export type Rhythm = Pick<PolicyConfig, 'schedules' | 'timeZone' | 'at' | 'jitter'>;

@@ -1,13 +1,10 @@
-import type { PolicyConfig } from '../config/policy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { momentsOf } from './moments';
-import type { Moments } from './moments';
+import type { Moments, Rhythm } from './moments';
+import type { ServedMoment } from '../ports/vault';
 
 /** A backup is there only when it is finished: for so long, or a quarter of the interval, none is missed. */
 const MOST_GRACE = 3_600_000;
-
-/** What of a policy says when backups are made. */
-export type Rhythm = Pick<PolicyConfig, 'schedules' | 'timeZone' | 'at' | 'jitter'>;
 
 /** When the finest schedule of a cluster runs. */
 export interface Due {
@@ -77,13 +74,6 @@ function missedAfter(
   const from = planned + Math.min((moments.after(planned) - planned) / 4, MOST_GRACE);
   const missedFrom = new Date(from);
   return now < from ? { missedFrom } : { missedFrom, missedSince: new Date(planned) };
-}
-
-/** Which planned moment got the last backup of a schedule. Milliseconds since 1970. */
-export interface ServedMoment {
-  moment: number;
-  /** When that one was begun, by the clock of that time. */
-  at: number;
 }
 
 /**

@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { secretReferenceSchema } from '../../core/config/secrets';
-import type { SetupQuestion, SystemDefinition } from '../../core/ports';
-import { addressProblem, addressText, isLocal, parseAddress } from './address';
-import { consulByHand } from './byHand';
+import type { SetupQuestion, SystemDefinition, HandRestore, HandStep } from '../../core/ports';
+import { addressProblem, addressText, isLocal, parseAddress, DEFAULT_ADDRESS } from './address';
 import { consulFiles } from './snapshot/format';
+import { shellWord } from '../../text/escape';
 
 /** What *Add Cluster* asks about a Consul. */
 const consulSetup: readonly SetupQuestion[] = [
@@ -247,3 +247,41 @@ function isPlain(address: string): boolean {
   const parsed = parseAddress(address);
   return parsed.tls !== true && !isLocal(parsed);
 }
+
+/** Restores a snapshot with Consul's own tool. */
+function consulByHand(
+  entry: ConsulConnection,
+  { plain, env }: Pick<HandRestore, 'plain' | 'env'>,
+): HandStep[] {
+  const address = parseAddress(entry.address ?? (env['CONSUL_HTTP_ADDR'] || DEFAULT_ADDRESS));
+  const flags: [string, string | undefined][] = [
+    ['http-addr', addressText(address, address.tls ?? false)],
+    ['datacenter', entry.datacenter],
+    ['ca-file', entry.caFile],
+    ['ca-path', entry.caPath],
+    ['client-cert', entry.clientCert],
+    ['client-key', entry.clientKey],
+    ['tls-server-name', entry.tlsServerName],
+    ['token-file', entry.tokenFile],
+  ];
+  const words = flags.flatMap(([name, value]) =>
+    value === undefined ? [] : ` -${name}=${shellWord(value)}`,
+  );
+  const unverified = entry.insecureSkipVerify === true ? 'CONSUL_HTTP_SSL_VERIFY=false ' : '';
+  const restore = `${unverified}consul snapshot restore${words.join('')} ${plain}`;
+  const needsToken = entry.token !== undefined && entry.tokenFile === undefined;
+  return [
+    {
+      title: 'Restore it: this replaces everything in the cluster',
+      commands: [
+        `consul snapshot inspect ${plain}`,
+        ...(needsToken ? [ASK_TOKEN] : []),
+        restore,
+      ].join('\n'),
+      note: 'To restore into another cluster, change the address.',
+    },
+  ];
+}
+
+/** Asks without showing what is typed: it never stands in a command. */
+const ASK_TOKEN = "read -rsp 'ACL token: ' CONSUL_HTTP_TOKEN && export CONSUL_HTTP_TOKEN";

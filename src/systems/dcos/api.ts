@@ -2,7 +2,7 @@ import type * as z from 'zod';
 import { isCancellation, isClusterBackupError } from '../../core/errors';
 import { isStatus, JsonApi } from '../shared/jsonApi';
 import type { ApiCommand, ApiErrors } from '../shared/jsonApi';
-import type { DcosTarget } from './connections';
+import type { DcosTarget } from './login';
 import { dcosErrors } from './errors';
 import { expiryOf, tokensFor } from './login';
 import { answerSchema, backupsSchema, errorWords, versionSchema } from './wire';

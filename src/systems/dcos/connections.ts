@@ -4,23 +4,11 @@ import type { KeyObject } from 'node:crypto';
 import type { ConnectedCluster } from '../../core/ports';
 import { readSmallFile, whyUnreadable } from '../../vault/smallFile';
 import { trusting } from '../shared/caFile';
-import type { HttpSettings } from '../shared/http';
 import { DcosApi } from './api';
 import { dcosConnectionSchema } from './definition';
 import type { DcosConnection } from './definition';
 import { dcosErrors } from './errors';
-
-/** Who we are. Holds secrets: never logged. */
-export type DcosLogin =
-  | { kind: 'password'; uid: string; password: string }
-  | { kind: 'serviceAccount'; uid: string; privateKey: string }
-  | { kind: 'token'; token: string };
-
-/** How a DC/OS is reached, and as whom. Holds secrets: never logged. */
-export interface DcosTarget {
-  http: HttpSettings;
-  login: DcosLogin;
-}
+import type { DcosLogin, DcosTarget } from './login';
 
 /** One DC/OS as its entry has it; its API is opened when it is first asked. */
 export class DcosConnections {

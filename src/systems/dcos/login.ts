@@ -4,9 +4,9 @@ import { JsonApi } from '../shared/jsonApi';
 import type { ApiErrors } from '../shared/jsonApi';
 import { sharedTokens, TokenKeeper } from '../shared/tokens';
 import type { Token } from '../shared/tokens';
-import type { DcosLogin, DcosTarget } from './connections';
 import { dcosErrors } from './errors';
 import { errorWords } from './wire';
+import type { HttpSettings } from '../shared/http';
 
 /** Milliseconds before its end at which a token is renewed: one holds for 5 days by default. */
 const MARGIN = 60_000;
@@ -109,4 +109,16 @@ export function expiryOf(token: string): number | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** Who we are. Holds secrets: never logged. */
+export type DcosLogin =
+  | { kind: 'password'; uid: string; password: string }
+  | { kind: 'serviceAccount'; uid: string; privateKey: string }
+  | { kind: 'token'; token: string };
+
+/** How a DC/OS is reached, and as whom. Holds secrets: never logged. */
+export interface DcosTarget {
+  http: HttpSettings;
+  login: DcosLogin;
 }

@@ -10,15 +10,7 @@ import {
   unreachedVolumes,
 } from './volumes';
 import type { SwarmService } from '../shared/docker/cluster/wire';
-
-type Left = SwarmManifest['left'][number];
-
-/** What of a cluster is not in its backup, and which of it is lacking: it was asked for, and could have been read. */
-export interface LeftOut {
-  left: Left[];
-  /** Ids: `volume/node1/data`, `node/node2` for volumes there that nobody knows of. */
-  incomplete: string[];
-}
+import type { Left, LeftOut } from './archive/layout';
 
 /** Volumes that are known, wanted, and could not be read. */
 export function unread(failed: ReadonlyMap<Definition, Error>): LeftOut {

@@ -11,7 +11,7 @@ import { writeDump } from './dumps/writeDump';
 import { findLocalImages, type LocalImage } from './images/localImages';
 import { writeImage } from './images/writeImage';
 import { containerTasks, runningTasks, type RunningTask } from './runningTasks';
-import type { LeftOut } from './leftOut';
+import type { LeftOut } from './archive/layout';
 import type { Part } from './scope';
 import { readSecretValues, type SecretValues } from './secrets/readMounted';
 import { isMountedFile } from './containers/mountedFiles';

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { Readable } from 'node:stream';
 import { isOlder } from '../shared/docker/engine/apiText';
 import { dockerErrors, isStatus } from '../shared/docker/engine/errors';
 import { responseText } from '../shared/docker/engine/responseText';
@@ -6,8 +7,8 @@ import type { NodeEngine } from '../shared/docker/cluster/engines';
 import { RUN_LABEL, remove } from '../shared/docker/cluster/helperContainers';
 import { createdSchema } from '../shared/docker/cluster/wire';
 import { ucpErrors } from './errors';
-import type { ProductCommand } from './productRun';
 import { containerSchema, exitSchema, securitySchema, type InspectedContainer } from './installed';
+import type { UcpVersion } from './versions';
 
 /** The name that the product asks for: a second run can't have it. */
 const PRODUCT_NAME = 'ucp';
@@ -174,4 +175,23 @@ export function busyText(node: string, found: InspectedContainer): string {
   const state =
     State.Running === true ? 'runs' : `was left behind (${State.Status ?? 'not running'})`;
   return `On ${node} a container "${PRODUCT_NAME}" with ${command} of ${Config.Image ?? 'an unknown image'} ${state} since ${since}, and only one can exist at a time. ${whose}`;
+}
+
+/** A command of the product, run in its own container on one manager. */
+export interface ProductCommand {
+  version: UcpVersion;
+  /** `backup`, `restore`, `uninstall-ucp`. */
+  command: string;
+  /** Its options, without the command. */
+  args: readonly string[];
+  /** Streamed into its standard input, which ends with it. */
+  stdin?: Readable;
+  /** Further binds besides the engine's socket: `/var/log:/var/log`. */
+  binds?: readonly string[];
+  /** Masked in all that the product says. */
+  secrets: readonly string[];
+  /** For messages: "take a backup". */
+  purpose: string;
+  /** Seconds in which it may say and give nothing; the entry's `timeouts.silence` when left out. */
+  silence?: number;
 }

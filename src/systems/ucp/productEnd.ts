@@ -13,7 +13,7 @@ import {
   removeSecondPhase,
 } from './leftovers';
 import { ProductContainer, busyText, productContainer, runOf } from './productContainer';
-import type { ProductCommand } from './productRun';
+import type { ProductCommand } from './productContainer';
 import type { InspectedContainer } from './installed';
 
 /** Runs of this process that are just being tidied up, by their id. */

@@ -10,29 +10,10 @@ import { ucpErrors } from './errors';
 import { ProductLog, phaseOf, Silence, type LogLine } from './output';
 import { runningParts, clearSecondPhase } from './leftovers';
 import { claimContainer, RunEnd } from './productEnd';
-import type { UcpVersion } from './versions';
+import type { ProductCommand } from './productContainer';
 
 /** Milliseconds that a container may take to end once its output has. */
 const ENDS_WITHIN = 60_000;
-
-/** A command of the product, run in its own container on one manager. */
-export interface ProductCommand {
-  version: UcpVersion;
-  /** `backup`, `restore`, `uninstall-ucp`. */
-  command: string;
-  /** Its options, without the command. */
-  args: readonly string[];
-  /** Streamed into its standard input, which ends with it. */
-  stdin?: Readable;
-  /** Further binds besides the engine's socket: `/var/log:/var/log`. */
-  binds?: readonly string[];
-  /** Masked in all that the product says. */
-  secrets: readonly string[];
-  /** For messages: "take a backup". */
-  purpose: string;
-  /** Seconds in which it may say and give nothing; the entry's `timeouts.silence` when left out. */
-  silence?: number;
-}
 
 interface ProductRun {
   /** Its standard output. Ends only after the product has ended well; fails with `ucp.*` or `docker.*` otherwise. */

@@ -10,28 +10,14 @@ import {
   controllerPort,
   managersHealth,
   reachManagers,
-  type ManagersHealth,
   type ReachedManagers,
 } from './healthyManagers';
-import { joinInstalled, lookInstalled, type Installed } from './installed';
-import { productImages, repositoryFor, versionParts, type ProductImage } from './productImages';
+import { joinInstalled, lookInstalled } from './installed';
+import { productImages, repositoryFor, versionParts } from './productImages';
 import { joinSteps } from './recoverySteps';
 import { authorities } from './trust';
 import { uninstallProduct } from './uninstall';
-
-/** What is seen of the product once the swarm has a quorum; the steps are worked out from it alone. */
-export interface ProductSeen {
-  /** The manager that steps are taken on. */
-  node: string;
-  /** Id of the instance: the swarm's. */
-  instance: string;
-  installed: Installed;
-  /** Oldest first. */
-  images: readonly ProductImage[];
-  health: ManagersHealth;
-  /** Nodes of the swarm: host name, role, state. */
-  nodes: readonly { name: string; role: string; state: string }[];
-}
+import type { ProductSeen } from './recoverySteps';
 
 /** Looks at the product on every engine that answers. Changes nothing. */
 async function seeProduct(

@@ -1,11 +1,11 @@
 import type { Recovery, RecoveryQuestion, RecoveryStep } from '../../core/recovery';
 import { productName } from './archive/layout';
-import { isBare, isInstalled } from './installed';
+import { isBare, isInstalled, type Installed } from './installed';
 import { pingWords } from './ping';
-import { isAtLeast } from './productImages';
-import type { ProductSeen } from './recovery';
+import { isAtLeast, type ProductImage } from './productImages';
 import { UNINSTALL_TELLS } from './uninstall';
 import { commentText, shellWord } from '../../text/escape';
+import type { ManagersHealth } from './healthyManagers';
 
 const NO_QUORUM = { state: 'waiting', reason: 'The swarm has no quorum yet.' } as const;
 const SOCKET = '-v /var/run/docker.sock:/var/run/docker.sock';
@@ -242,4 +242,18 @@ function nodesStep(seen: ProductSeen | undefined): RecoveryStep {
     ],
     facts: (seen?.nodes ?? []).map(({ name, role, state }) => [name, `${role}, ${state}`]),
   };
+}
+
+/** What is seen of the product once the swarm has a quorum; the steps are worked out from it alone. */
+export interface ProductSeen {
+  /** The manager that steps are taken on. */
+  node: string;
+  /** Id of the instance: the swarm's. */
+  instance: string;
+  installed: Installed;
+  /** Oldest first. */
+  images: readonly ProductImage[];
+  health: ManagersHealth;
+  /** Nodes of the swarm: host name, role, state. */
+  nodes: readonly { name: string; role: string; state: string }[];
 }

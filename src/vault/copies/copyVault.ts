@@ -9,7 +9,7 @@ import {
   toErrorInfo,
 } from '../../core/errors';
 import type { Backup, Manifest } from '../../core/model';
-import type { Copied, CopyListing, UnreadableCopy } from '../../core/operations/copies';
+import type { Copied, CopyListing, UnreadableCopy } from '../../core/operations/copyLocation';
 import type { CopiedFile, CopyStore, Log, Vault, VaultProblem } from '../../core/ports';
 import { vaultError, vaultErrors } from '../errors';
 import { mapLimited } from '../files';

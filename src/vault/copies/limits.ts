@@ -1,6 +1,6 @@
 import { pipeline, Transform } from 'node:stream';
 import type { Readable } from 'node:stream';
-import { verifyErrors } from '../../core/operations/verify';
+import { verifyErrors } from '../../core/operations/verifySource';
 import { withOwnSignal } from '../../core/ownSignal';
 import type { CopiedFile, CopyStore, ProgressUpdate, VaultLock } from '../../core/ports';
 import { copyErrors } from './errors';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { LocalFile, RunContext } from '../../core/ports';
 import { throwIfCancelled } from '../../core/errors';
-import { verifyErrors } from '../../core/operations/verify';
+import { verifyErrors } from '../../core/operations/verifySource';
 import { vaultError } from '../errors';
 import { openNoFollow } from '../files';
 

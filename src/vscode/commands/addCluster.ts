@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { readKey, resolveCluster } from '../../app/resolvedCluster';
 import { addCluster as addToText } from '../../core/config/edit';
 import { parseConfig } from '../../core/config/parse';
-import { secretNeeds } from '../../core/config/secrets';
+import { secretNeeds } from '../../core/config/secretNeeds';
 import { configErrors } from '../../core/config/configErrors';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';

@@ -6,9 +6,9 @@ import type { FoundCluster, SetupQuestion, SystemDefinition } from '../../core/p
 import { BACK } from '../ui';
 import type { Ui } from '../ui';
 import { askReached } from './askReached';
-import type { Reach, Reached } from './askReached';
+import type { Reach } from './askReached';
 import { SECRET, askEncryption, askOffered, askSetup, choiceKey, fieldsOf } from './askSetup';
-import type { AskOptions, Outcome } from './askSetup';
+import type { AskOptions, Outcome, Draft } from './askSetup';
 
 /** What was answered about a new cluster: an entry for the file, and the secrets it refers to. */
 export interface NewCluster {
@@ -20,19 +20,6 @@ export interface NewCluster {
   secrets: { field: string; name: string; value: string }[];
   /** The file it goes to. */
   file: string;
-}
-
-export interface Draft {
-  name?: string;
-  system?: SystemDefinition;
-  /** Answers in order, so that going back takes the last one off. */
-  answers: Record<string, unknown>;
-  secrets: { field: string; value: string }[];
-  file?: string;
-  /** What could be its name. */
-  proposed?: string | undefined;
-  /** What was said when it was tried whether it is there. */
-  reached?: Reached;
 }
 
 export interface Asked {

@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import type { SetupOption, SetupQuestion } from '../../core/ports';
+import type { SetupOption, SetupQuestion, SystemDefinition } from '../../core/ports';
 import { BACK } from '../ui';
 import type { Step, Ui } from '../ui';
-import type { Draft } from './askCluster';
 import { askList } from './askList';
 import type { DraftCluster } from './draftCluster';
+import type { Reached } from './askReached';
 
 /** A draft with the answer, the way back, or nothing when the person gives up. */
 export type Outcome = Draft | typeof BACK | undefined;
@@ -171,4 +171,17 @@ function withSecret(draft: Draft, field: string, value: string): Draft {
 
 function titled(step: Step, { title }: { title: string }): Step {
   return { ...step, title: `${step.title}: ${title}` };
+}
+
+export interface Draft {
+  name?: string;
+  system?: SystemDefinition;
+  /** Answers in order, so that going back takes the last one off. */
+  answers: Record<string, unknown>;
+  secrets: { field: string; value: string }[];
+  file?: string;
+  /** What could be its name. */
+  proposed?: string | undefined;
+  /** What was said when it was tried whether it is there. */
+  reached?: Reached;
 }

@@ -1,5 +1,6 @@
 import type { TriedBackup } from '../../app/passphraseOperations';
-import { secretNeeds, formerVariable } from '../../core/config/secrets';
+import { formerVariable } from '../../core/config/secrets';
+import { secretNeeds } from '../../core/config/secretNeeds';
 import type { SecretNeed } from '../../core/config/secrets';
 import { askNewPassphrase } from '../askPassphrase';
 import { progressText } from '../progressText';

@@ -2,7 +2,7 @@ import * as vscode from 'vscode';
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { editConfig } from '../../core/config/edit';
-import { secretNeeds } from '../../core/config/secrets';
+import { secretNeeds } from '../../core/config/secretNeeds';
 import { settings } from '../../ids';
 import { changeConfigText } from '../configText';
 import type { Services } from '../services';

@@ -1,6 +1,6 @@
 import { madeBy } from '../../app/messages/hostedMessages';
 import type { HostedBackup } from '../../core/model';
-import type { RestoreResult } from '../../core/operations/restore';
+import type { RestoreResult } from '../../core/operations/itemisedRestore';
 import { isHosted } from '../../core/plan';
 import type { AnyPlan, HostedRestorePlan, PlannedChange, RestorePlan } from '../../core/plan';
 import {

@@ -1,7 +1,7 @@
 import { lacksText } from '../../core/model';
 import type { Backup } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
-import type { VerifyResult } from '../../core/operations/verify';
+import type { VerifyResult } from '../../core/operations/verifySource';
 import { configuredDecryption, withDecryption } from '../decryption';
 import { backupAt } from '../ownerOf';
 import { runOperation } from '../runOperation';

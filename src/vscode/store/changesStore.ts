@@ -1,8 +1,7 @@
 import * as vscode from 'vscode';
 import type { OperationsClient } from '../../app/workers/operationsClient';
-import type { Differences } from '../../core/contents/compare';
+import type { Differences, Backup } from '../../core/model';
 import { toErrorInfo } from '../../core/errors';
-import type { Backup } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { ClusterEntry } from './clusterStore';
 

@@ -2,8 +2,9 @@ import * as vscode from 'vscode';
 import { toErrorInfo } from '../../core/errors';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
 import { prunesOnPlatform } from '../prunes';
-import type { Services } from '../services';
-import type { ClusterEntry } from './clusterStore';
+import type { ClusterStore, ClusterEntry } from './clusterStore';
+import type { OperationsClient } from '../../app/workers/operationsClient';
+import type { SecretStore } from '../secretStorage';
 
 /**
  * Backups that lie with the platforms, as a policy sees them: asked for with each look at the cluster's health, and only
@@ -15,7 +16,14 @@ export class HostedPolicyBackups implements vscode.Disposable {
   readonly #known = new WeakMap<ClusterEntry, readonly PolicyBackup[]>();
   readonly #subscription: vscode.Disposable;
 
-  constructor(private readonly services: Pick<Services, 'store' | 'client' | 'secrets' | 'log'>) {
+  constructor(
+    private readonly services: {
+      store: ClusterStore;
+      client: OperationsClient;
+      secrets: SecretStore;
+      log: vscode.LogOutputChannel;
+    },
+  ) {
     this.#subscription = services.store.onDidCheck((entry) => void this.#ask(entry));
   }
 

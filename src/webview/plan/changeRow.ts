@@ -1,5 +1,5 @@
-import type { ConflictPolicy } from '../../core/model';
-import type { ChangeResult, PlannedChange } from '../../core/plan';
+import type { ConflictPolicy, ChangeResult } from '../../core/model';
+import type { PlannedChange } from '../../core/plan';
 import { isActive, nameProblem, withName, withPolicy } from '../../core/restoreChoices';
 import { button, h, icon } from '../shared/dom';
 import { exactBytes } from '../shared/format';

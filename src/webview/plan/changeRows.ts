@@ -1,5 +1,5 @@
-import type { ConflictPolicy, RestoreChoices } from '../../core/model';
-import type { ChangeAction, ChangeResult, PlannedChange } from '../../core/plan';
+import type { ConflictPolicy, RestoreChoices, ChangeResult } from '../../core/model';
+import type { ChangeAction, PlannedChange } from '../../core/plan';
 import { countsText, isActive, resultsText } from '../../core/restoreChoices';
 
 /** How the table of changes is shown; kept while the page is hidden. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Health } from '../../../src/cli/agent/health';
 import { SEVERITY, worst } from '../../../src/cli/agent/readiness';
-import type { Check } from '../../../src/cli/checkBackups';
+import type { Check } from '../../../src/cli/check';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import type { Workplace } from '../cli/support';
 import type { RunningAgent } from './runningAgent';

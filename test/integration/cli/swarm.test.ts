@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ChangeResult, RestorePlan } from '../../../src/core/plan';
+import type { RestorePlan } from '../../../src/core/plan';
+import type { ChangeResult } from '../../../src/core/model';
 import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';

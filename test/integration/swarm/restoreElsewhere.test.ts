@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { SourceRef } from '../../../src/app/parts';
-import type { ChangeResult } from '../../../src/core/plan';
+import type { ChangeResult } from '../../../src/core/model';
 import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';

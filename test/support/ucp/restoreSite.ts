@@ -6,7 +6,7 @@ import type { SourceRef } from '../../../src/app/parts';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 import type { RestoreChoices } from '../../../src/core/model';
-import type { RestoreResult } from '../../../src/core/operations/restore';
+import type { RestoreResult } from '../../../src/core/operations/itemisedRestore';
 import type { PlanLine, RestorePlan } from '../../../src/core/plan';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { run } from '../../../src/sandbox/parts/processes';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { hookEnvironment, secretsOf } from '../../../src/app/agent/hooks';
 import { webhookBody } from '../../../src/app/agent/webhook';
-import { namedVariables, webhookNeeds } from '../../../src/core/config/secrets';
+import { namedVariables } from '../../../src/core/config/secrets';
+import { webhookNeeds } from '../../../src/core/config/secretNeeds';
 import { event } from './fixtures';
 
 const env = {

@@ -3,7 +3,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { coreErrors } from '../../../src/core/errors';
-import type { ChangeResult, PlannedChange, RestorePlan } from '../../../src/core/plan';
+import type { PlannedChange, RestorePlan } from '../../../src/core/plan';
+import type { ChangeResult } from '../../../src/core/model';
 import { asked, backup, ID, plan, run } from './fakes';
 import type { World } from './fakes';
 

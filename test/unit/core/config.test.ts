@@ -6,7 +6,7 @@ import { systems } from '../../../src/systems/registry';
 import { addCluster, editConfig } from '../../../src/core/config/edit';
 import { parseConfig } from '../../../src/core/config/parse';
 import { configJsonSchema } from '../../../src/core/config/schema';
-import { secretNeeds } from '../../../src/core/config/secrets';
+import { secretNeeds } from '../../../src/core/config/secretNeeds';
 import { toErrorInfo } from '../../../src/core/errors';
 
 const FILE = '/etc/backup/cluster-backup.jsonc';

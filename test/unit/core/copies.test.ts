@@ -3,7 +3,7 @@ import { cp, readdir, rename, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
 import { copyBackups } from '../../../src/core/operations/copies';
-import type { CopyParts, CopyReport } from '../../../src/core/operations/copies';
+import type { CopyParts, CopyReport } from '../../../src/core/operations/copyLocation';
 import { listCopies } from '../../../src/vault/copies/copyVault';
 import { copyErrors } from '../../../src/vault/copies/errors';
 import { openCopies } from '../../../src/vault/copies/openCopies';

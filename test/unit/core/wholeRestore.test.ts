@@ -7,7 +7,7 @@ import { setImmediate as turn, setTimeout as pause } from 'node:timers/promises'
 import type { ClusterParts } from '../../../src/core/operations/context';
 import { planRestore } from '../../../src/core/operations/planRestore';
 import { restore } from '../../../src/core/operations/restore';
-import type { RestoreOptions } from '../../../src/core/operations/restore';
+import type { RestoreOptions } from '../../../src/core/operations/itemisedRestore';
 import type { StoredSource } from '../../../src/core/operations/source';
 import type { PlanLine, RestorePlan } from '../../../src/core/plan';
 import type { WholeAdapter, WholePlan, WholeRequest } from '../../../src/core/ports';

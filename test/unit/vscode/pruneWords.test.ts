@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PruneItem, PrunePlan } from '../../../src/core/operations/prune';
-import type { RetentionStop } from '../../../src/core/retention/decide';
+import type { RetentionStop } from '../../../src/core/retention/guards';
 import {
   doneText,
   goText,

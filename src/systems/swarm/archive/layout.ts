@@ -324,3 +324,12 @@ export const swarmSummarySchema = z.object({
   readLive: z.array(z.object({ folder: text, message: remark })).optional(),
 });
 export type SwarmSummary = z.infer<typeof swarmSummarySchema>;
+
+export type Left = SwarmManifest['left'][number];
+
+/** What of a cluster is not in its backup, and which of it is lacking: it was asked for, and could have been read. */
+export interface LeftOut {
+  left: Left[];
+  /** Ids: `volume/node1/data`, `node/node2` for volumes there that nobody knows of. */
+  incomplete: string[];
+}

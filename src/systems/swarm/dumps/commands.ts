@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { objectAt, textAt } from '../archive/jsonValues';
 import { dumpId, type Definition } from '../archive/layout';
-import type { LeftOut } from '../leftOut';
+import type { LeftOut } from '../archive/layout';
 
 /** Labels of a service with commands: `cluster-backup.dump`, or `cluster-backup.dump.NAME` where it has several. */
 const DUMP_LABEL = 'cluster-backup.dump';

@@ -1,8 +1,8 @@
 import { tmpdir } from 'node:os';
 import { PassThrough } from 'node:stream';
 import { isCancellation, toErrorInfo } from '../../../core/errors';
-import type { ItemSelector, RestoreChoices } from '../../../core/model';
-import type { ChangeResult, PlannedChange } from '../../../core/plan';
+import type { ItemSelector, RestoreChoices, ChangeResult } from '../../../core/model';
+import type { PlannedChange } from '../../../core/plan';
 import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../core/ports';
 import { isActive, isChosen } from '../../../core/restoreChoices';
 import { swarmErrors } from '../../shared/docker/cluster/errors';

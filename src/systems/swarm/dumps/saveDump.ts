@@ -1,6 +1,6 @@
 import { mkdir, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
-import type { ChangeResult } from '../../../core/plan';
+import type { ChangeResult } from '../../../core/model';
 import type { SourceContent } from '../restore/model';
 import { refuseOther } from '../restore/source';
 import type { ContentSink } from '../archive/walkArchive';

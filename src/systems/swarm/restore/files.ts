@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
-import type { ItemSelector } from '../../../core/model';
-import type { ChangeResult, PlannedChange } from '../../../core/plan';
+import type { ItemSelector, ChangeResult } from '../../../core/model';
+import type { PlannedChange } from '../../../core/plan';
 import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../core/ports';
 import { isActive } from '../../../core/restoreChoices';
 import { swarmErrors } from '../../shared/docker/cluster/errors';

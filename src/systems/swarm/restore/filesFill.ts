@@ -1,8 +1,8 @@
 import { PassThrough } from 'node:stream';
 import { pathBytes } from '../../../core/contents/pathName';
 import { toErrorInfo } from '../../../core/errors';
-import type { RestoreChoices } from '../../../core/model';
-import type { ChangeResult, PlannedChange } from '../../../core/plan';
+import type { RestoreChoices, ChangeResult } from '../../../core/model';
+import type { PlannedChange } from '../../../core/plan';
 import { isActive } from '../../../core/restoreChoices';
 import { MOUNT } from '../../shared/docker/cluster/helperContainers';
 import { EntryPicker } from '../../shared/tar/entryPicker';

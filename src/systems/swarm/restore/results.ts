@@ -1,14 +1,18 @@
 import * as z from 'zod';
-import type { ChangeResult, PlannedChange } from '../../../core/plan';
+import type { PlannedChange } from '../../../core/plan';
+import type { ChangeResult } from '../../../core/model';
 import type { RunContext } from '../../../core/ports';
 import { isActive } from '../../../core/restoreChoices';
 import type { ReachedEngines } from '../../shared/docker/cluster/engines';
 import { nodeSchema } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { definitionId } from '../archive/layout';
-import { CODES, type PlanInput, type VolumeState } from './model';
+import { CODES, type PlanInput, type VolumeState, type Source } from './model';
 import { nodeOf, planObjects } from './planner';
 import { poll } from './work';
+import { isUnnamed } from '../unnamedVolumes';
+import { isMounted } from './unnamed';
+import { mountText, NOBODY } from './unnamedNotes';
 
 /** What became of each chosen change, as it becomes known. */
 export class Results {
@@ -205,4 +209,24 @@ function toRunning(status: {
   DesiredTasks?: number | null | undefined;
 }): Running {
   return { running: status.RunningTasks ?? 0, desired: status.DesiredTasks ?? 0 };
+}
+
+/** Adds to the results of unnamed volumes which service mounts them now. */
+export function tellMounts(
+  source: Source,
+  active: readonly PlannedChange[],
+  results: Results,
+): void {
+  for (const { id, kind, name, target } of active) {
+    if (kind !== 'volume' || !results.isDone(id)) continue;
+    const user = source.manifest.volumes.find((one) => one.id === id)?.mountedBy;
+    if (user === undefined) {
+      if (isUnnamed(target ?? name) && !isMounted(source.definitions, name))
+        results.add(id, NOBODY);
+      continue;
+    }
+    const service = `service/${user.service}`;
+    const isRestored = results.has(service) && results.failure(service) === undefined;
+    results.add(id, mountText(user, isRestored));
+  }
 }

@@ -3,17 +3,20 @@ import { isActive } from '../../../core/restoreChoices';
 import type { Definition } from '../archive/layout';
 import { isUnnamed, type MountedBy } from '../unnamedVolumes';
 import { CODES, type Source } from './model';
-import type { Results } from './results';
 import { hasNewName, isMounted } from './unnamed';
 
 /** Who mounts a restored volume that had no name. */
-function mountText({ service, path }: MountedBy, isRestored: boolean, name = service): string {
+export function mountText(
+  { service, path }: MountedBy,
+  isRestored: boolean,
+  name = service,
+): string {
   return isRestored
     ? `The service ${name} mounts it at ${path}.`
     : `No service mounts it yet: ${service} used it at ${path}.`;
 }
 
-const NOBODY =
+export const NOBODY =
   'It has no name, and the backup does not show which service used it: no service will mount it.';
 
 /** Adds to the change of an unnamed volume what its service does with it. To be called when all changes are known. */
@@ -49,24 +52,4 @@ export function withUnnamedNote(
     code: CODES.dependencyMissing,
     reason: `It has no name, so it is deleted when the service ${user.service} stops. Restore the service as well, with "replace".`,
   };
-}
-
-/** Adds to the results of unnamed volumes which service mounts them now. */
-export function tellMounts(
-  source: Source,
-  active: readonly PlannedChange[],
-  results: Results,
-): void {
-  for (const { id, kind, name, target } of active) {
-    if (kind !== 'volume' || !results.isDone(id)) continue;
-    const user = source.manifest.volumes.find((one) => one.id === id)?.mountedBy;
-    if (user === undefined) {
-      if (isUnnamed(target ?? name) && !isMounted(source.definitions, name))
-        results.add(id, NOBODY);
-      continue;
-    }
-    const service = `service/${user.service}`;
-    const isRestored = results.has(service) && results.failure(service) === undefined;
-    results.add(id, mountText(user, isRestored));
-  }
 }

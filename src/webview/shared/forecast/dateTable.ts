@@ -1,5 +1,5 @@
 import { present } from '../../../core/retention/forecast';
-import type { ForecastBackup } from '../../../core/retention/forecast';
+import type { ForecastBackup } from '../../../core/retention/course';
 import { addInterval } from '../../../core/retention/interval';
 import { h } from '../dom';
 import type { Stretch } from './timeline';

@@ -1,4 +1,4 @@
-import type { ForecastBackup } from '../../../core/retention/forecast';
+import type { ForecastBackup } from '../../../core/retention/course';
 import { addInterval } from '../../../core/retention/interval';
 import type { Interval } from '../../../core/retention/interval';
 import type { RetentionPolicy } from '../../../core/retention/settings';

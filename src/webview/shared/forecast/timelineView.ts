@@ -1,5 +1,5 @@
 import { present } from '../../../core/retention/forecast';
-import type { ForecastBackup } from '../../../core/retention/forecast';
+import type { ForecastBackup } from '../../../core/retention/course';
 import type { RetentionPolicy } from '../../../core/retention/settings';
 import { h, placeChildren, section } from '../dom';
 import { select } from '../fields';

@@ -1,5 +1,5 @@
 import { heldAt } from '../../../core/retention/forecast';
-import type { ForecastBackup } from '../../../core/retention/forecast';
+import type { ForecastBackup } from '../../../core/retention/course';
 import { intervalWords, parseInterval } from '../../../core/retention/interval';
 import type { RetentionPolicy } from '../../../core/retention/settings';
 import type { Lane } from './timeline';

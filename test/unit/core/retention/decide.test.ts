@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
 import { decide } from '../../../../src/core/retention/decide';
-import type { VaultRetention } from '../../../../src/core/retention/decide';
+import type { VaultRetention } from '../../../../src/core/config/policy';
 
 const NOW = new Date('2026-11-22T12:00:00Z');
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
 import { decide } from '../../../../src/core/retention/decide';
-import type { VaultRetention } from '../../../../src/core/retention/decide';
+import type { VaultRetention } from '../../../../src/core/config/policy';
 import { backups, moments, policies, soundBackups } from './policies';
 import { slowDecide } from './slowDecide';
 

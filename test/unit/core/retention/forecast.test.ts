@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { forecast, heldAt, present } from '../../../../src/core/retention/forecast';
-import type { ExistingBackup } from '../../../../src/core/retention/forecast';
-import type { RetentionPolicy } from '../../../../src/core/retention/settings';
+import type { ExistingBackup, RetentionPolicy } from '../../../../src/core/retention/settings';
 import { slowForecast } from './slowForecast';
 
 const FROM = new Date('2026-11-22T02:00:00Z');

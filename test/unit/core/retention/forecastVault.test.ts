@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
 import { decide } from '../../../../src/core/retention/decide';
-import type { VaultRetention } from '../../../../src/core/retention/decide';
+import type { VaultRetention } from '../../../../src/core/config/policy';
 import {
   forecastVault,
   presentInVault,
@@ -12,7 +12,7 @@ import {
 import type { VaultForecastBackup } from '../../../../src/core/retention/forecastVault';
 import { heldAt } from '../../../../src/core/retention/forecast';
 import { dueOf } from '../../../../src/core/schedule/planned';
-import type { Rhythm } from '../../../../src/core/schedule/planned';
+import type { Rhythm } from '../../../../src/core/schedule/moments';
 import { backups, moments, policies } from './policies';
 
 const HOUR = 3_600_000;

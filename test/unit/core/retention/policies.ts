@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
-import type { VaultRetention } from '../../../../src/core/retention/decide';
+import type { VaultRetention } from '../../../../src/core/config/policy';
 
 export const ZONES = [
   'UTC',

@@ -1,5 +1,5 @@
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
-import type { VaultRetention } from '../../../../src/core/retention/decide';
+import type { VaultRetention } from '../../../../src/core/config/policy';
 
 /** What the plain model says. */
 export interface SlowDecision {

@@ -1,5 +1,4 @@
-import type { ExistingBackup } from '../../../../src/core/retention/forecast';
-import type { RetentionPolicy } from '../../../../src/core/retention/settings';
+import type { ExistingBackup, RetentionPolicy } from '../../../../src/core/retention/settings';
 
 /** A backup in the plain model. */
 export interface SlowBackup {

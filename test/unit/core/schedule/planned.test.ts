@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
 import { dueOf } from '../../../../src/core/schedule/planned';
-import type { Rhythm } from '../../../../src/core/schedule/planned';
+import type { Rhythm } from '../../../../src/core/schedule/moments';
 
 const made = (created: string, more: Partial<PolicyBackup> = {}): PolicyBackup => ({
   id: created,

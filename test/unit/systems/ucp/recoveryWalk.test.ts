@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PingedManager } from '../../../../src/systems/ucp/healthyManagers';
 import type { Pinged } from '../../../../src/systems/ucp/ping';
-import type { ProductSeen } from '../../../../src/systems/ucp/recovery';
+import type { ProductSeen } from '../../../../src/systems/ucp/recoverySteps';
 import { joinSteps } from '../../../../src/systems/ucp/recoverySteps';
 import { walkOf } from '../../../../src/systems/shared/docker/recovery/steps';
 import type { SeenEngine, Survey } from '../../../../src/systems/shared/docker/recovery/survey';

@@ -1,0 +1,165 @@
+import { createHash } from 'node:crypto';
+import { errorTable, isClusterBackupError, throwIfCancelled, toErrorInfo } from '../errors';
+import type { ErrorInfo } from '../errors';
+import type { Verification } from '../model';
+import type {
+  DecryptionSecrets,
+  Encryptor,
+  RunContext,
+  SnapshotFormat,
+  SnapshotReport,
+} from '../ports';
+import { giveBack } from '../lentBlocks';
+import { VERSION } from '../version';
+import { openPlain } from './source';
+import type { StoredSource } from './source';
+
+/** What lies in the vault is not what was written there. */
+export const verifyErrors = errorTable('verify', {
+  /** The file's SHA-256 is not the one in its manifest. */
+  storedHash: {
+    category: 'refused',
+    next: 'The file changed after it was written. Use another backup, and check the disk or share.',
+  },
+  /** The file has another size than its manifest says. */
+  storedSize: {
+    category: 'refused',
+    next: 'The size of the file changed after it was written. Use another backup.',
+  },
+});
+
+export interface VerifyResult {
+  verification: Verification;
+  /** What was read; for a damaged file, what could still be read. */
+  report: SnapshotReport;
+  encryption: { kind: 'none' | 'passphrase' | 'openpgp'; keyIds: string[] };
+  storedSha256: string;
+  storedBytes: number;
+  /** Set when the result is `damaged`. */
+  error?: ErrorInfo;
+  /** Why the result is not in the backup's manifest: the vault can't be written. */
+  notKept?: ErrorInfo;
+}
+
+/**
+ * Reads a stored snapshot to its end: checksums, every record decoded, counts. Damage is a result, not an
+ * exception; exceptions are for what kept us from looking (cancelled, no passphrase, unreadable disk).
+ */
+export async function verifySource(
+  source: StoredSource,
+  parts: { format: SnapshotFormat; encryptor: Encryptor; decryption: DecryptionSecrets },
+  context: RunContext,
+): Promise<VerifyResult> {
+  const plain = await openPlain(source, parts.encryptor, parts.decryption, context, 'Verifying');
+  const checker = parts.format.checker();
+  let damage: unknown;
+  let report: SnapshotReport;
+  try {
+    try {
+      for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
+        throwIfCancelled(context.signal);
+        await checker.push(chunk);
+        if (parts.format.borrows === true) giveBack(chunk);
+      }
+      report = await checker.finish();
+      checkStored(source, plain.storedSha256(), plain.storedBytes());
+    } catch (error) {
+      throwIfCancelled(context.signal);
+      if (!isDamage(error)) throw error;
+      damage = error;
+      report = await checker.partial();
+    }
+  } finally {
+    plain.stream.destroy();
+    checker.destroy();
+  }
+  const at = context.clock.now().toISOString();
+  const base = {
+    report,
+    encryption: plain.encryption,
+    storedSha256: plain.storedSha256(),
+    storedBytes: plain.storedBytes(),
+  };
+  if (damage === undefined) return { ...base, verification: { at, by: VERSION, result: 'ok' } };
+  const error = toErrorInfo(damage);
+  return {
+    ...base,
+    error,
+    verification: { at, by: VERSION, result: 'damaged', code: error.code, message: error.message },
+  };
+}
+
+/**
+ * Compares what lies on disk with what the manifest says.
+ *
+ * @throws `verify.storedSize`, `verify.storedHash`
+ */
+export function checkStored(
+  source: Pick<StoredSource, 'name' | 'backup'>,
+  sha256: string,
+  bytes: number,
+): void {
+  const manifest = source.backup?.manifest;
+  if (manifest === undefined) return;
+  if (bytes !== manifest.bytes) throw storedSizeError(source.name, bytes, manifest.bytes);
+  if (sha256 !== manifest.sha256.stored) {
+    throw verifyErrors.storedHash({
+      message: `The SHA-256 of ${source.name} does not match its manifest.`,
+    });
+  }
+}
+
+/**
+ * Reads what lies on the disk, without opening it.
+ *
+ * @param phase for the progress
+ * @returns what is wrong with it
+ * @throws what keeps it from being read
+ */
+export async function damageOf(
+  source: StoredSource,
+  phase: string,
+  { signal, progress }: RunContext,
+): Promise<ErrorInfo | undefined> {
+  const hash = createHash('sha256');
+  let done = 0;
+  const stream = await source.open();
+  try {
+    for await (const chunk of stream as AsyncIterable<Uint8Array>) {
+      throwIfCancelled(signal);
+      hash.update(chunk);
+      done += chunk.length;
+      progress({ phase, done, total: source.size, unit: 'bytes' });
+    }
+  } finally {
+    stream.destroy();
+  }
+  try {
+    checkStored(source, hash.digest('hex'), done);
+    return undefined;
+  } catch (error) {
+    return toErrorInfo(error);
+  }
+}
+
+/** What a manifest says of damage that was found so. */
+export function damagedAt(at: string, { code, message }: ErrorInfo): Verification {
+  return { at, by: VERSION, result: 'damaged', of: 'stored', code, message };
+}
+
+/** A file is longer or shorter than what was written. */
+export function storedSizeError(file: string, bytes: number, written: number) {
+  return verifyErrors.storedSize({
+    message: `${file} has ${bytes} bytes, but should have ${written}.`,
+  });
+}
+
+/** Errors that say "these bytes are not whole", as opposed to "we could not look". */
+function isDamage(error: unknown): boolean {
+  return isClusterBackupError(error) && isDamageCode(error.code);
+}
+
+/** Whether an error's code says that the bytes are not whole. */
+export function isDamageCode(code: string): boolean {
+  return code.startsWith('snapshot.') || code.startsWith('verify.') || code === 'openpgp.damaged';
+}
