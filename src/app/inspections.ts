@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { defined } from '../core/defined';
 import { coreErrors } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
 import type {
@@ -83,7 +84,7 @@ export function createInspections(): Inspections {
           report,
           ...document,
         },
-        ...(error === undefined ? {} : { error }),
+        ...defined({ error }),
       };
     },
   };

@@ -1,3 +1,4 @@
+import { defined } from '../core/defined';
 import type { ErrorInfo } from '../core/errors';
 import { recorded } from '../core/operations/activity';
 import type { Activity, ActivityStore } from '../core/operations/activity';
@@ -45,7 +46,7 @@ export function createPlace(options: OperationsOptions): Place {
     record: ({ subject, ...rest }, cluster, context, run, backupId, failure) =>
       recorded(
         activities,
-        { ...rest, by: options.by, ...(subject === undefined ? {} : { subject }) },
+        { ...rest, by: options.by, ...defined({ subject }) },
         cluster === undefined ? [] : secretValues(cluster),
         context,
         run,

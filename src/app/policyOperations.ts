@@ -1,3 +1,4 @@
+import { defined } from '../core/defined';
 import { toErrorInfo } from '../core/errors';
 import type { Backup, BackupScope, Verification } from '../core/model';
 import { isHeldUp, planPrune, prune, pruneStopped } from '../core/operations/prune';
@@ -133,7 +134,7 @@ export function createPolicyOperations({ options, record, beside }: Place): Poli
       const going = now.items.filter(({ keep }) => !keep).length;
       const { stopped } = now;
       if (going === 0 && (!isHeldUp(now) || stopped?.code === p.known)) {
-        return { removed: [], frees: 0, ...(stopped === undefined ? {} : { stopped }) };
+        return { removed: [], frees: 0, ...defined({ stopped }) };
       }
       const { policy, plan: shown } = p;
       const activity = {

@@ -1,3 +1,4 @@
+import { defined } from '../core/defined';
 import { configErrors } from '../core/config/configErrors';
 import type { ClusterConfig } from '../core/config/parse';
 import { secretNeeds } from '../core/config/secretNeeds';
@@ -90,10 +91,10 @@ async function resolveEncryption(
       publicKeys: await Promise.all(encryption.publicKeys.map(readKey)),
     },
     decryption: {
-      ...(encryption.privateKeyFile === undefined
-        ? {}
-        : { privateKeys: [await readKey(encryption.privateKeyFile)] }),
-      ...(keyPassphrase === undefined ? {} : { keyPassphrase }),
+      ...(encryption.privateKeyFile !== undefined && {
+        privateKeys: [await readKey(encryption.privateKeyFile)],
+      }),
+      ...defined({ keyPassphrase }),
     },
   };
 }

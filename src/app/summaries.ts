@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { defined } from '../core/defined';
 import type { CopyNote } from '../core/operations/copyNotes';
 import type { DecryptionSecrets, RunContext, Summary, SummaryReader } from '../core/ports';
 import { plainSummary } from '../core/summary';
@@ -44,7 +45,7 @@ export function createSummaries(): Summaries {
       const about = { kind: reader.kind, manifest, error: read.error, now: context.clock.now() };
       const summary = await (await reader.reader()).sumUp(about);
       const copies = manifest?.copies;
-      return { size: stored.size, ...read, summary, ...(copies === undefined ? {} : { copies }) };
+      return { size: stored.size, ...read, summary, ...defined({ copies }) };
     },
   };
 }

@@ -1,3 +1,4 @@
+import { defined } from '../core/defined';
 import { coreErrors, isClusterBackupError } from '../core/errors';
 import { openPlain } from '../core/operations/source';
 import { checkStored } from '../core/operations/verifySource';
@@ -56,10 +57,7 @@ export function createTexts(): Texts {
       const texts = await reader.reader();
       const text = texts.text(id, as);
       const { created } = texts;
-      return {
-        ...(text === undefined ? {} : { text }),
-        ...(created === undefined ? {} : { created }),
-      };
+      return defined({ text, created });
     },
   };
 }

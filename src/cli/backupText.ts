@@ -1,3 +1,4 @@
+import { defined } from '../core/defined';
 import { copyState } from '../core/copyText';
 import { lacksText, readLiveText } from '../core/model';
 import type { Backup, Manifest } from '../core/model';
@@ -25,7 +26,7 @@ export function backupDocument(
   policy?: PolicyFacts,
 ): BackupDocument {
   const { manifest, path, state } = backup;
-  return { manifest, path, vault, state, ...(policy === undefined ? {} : { policy }) };
+  return { manifest, path, vault, state, ...defined({ policy }) };
 }
 
 /** What can't be read, as `--json` has it: a member of its own, which is missing if there is nothing. */

@@ -1,4 +1,5 @@
 import { statfs } from 'node:fs/promises';
+import { defined } from '../core/defined';
 import type { ClusterConfig } from '../core/config/parse';
 import { toErrorInfo } from '../core/errors';
 import type { Backup } from '../core/model';
@@ -43,7 +44,7 @@ export async function checkVault(
         `${facts.join(', ')}.`,
         ...problems.slice(0, 1).map(({ error }) => error.message),
       ].join(' '),
-      ...(next === undefined ? {} : { next }),
+      ...defined({ next }),
     });
   } catch (error) {
     const { message, next } = toErrorInfo(error);

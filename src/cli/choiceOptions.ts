@@ -1,5 +1,6 @@
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
+import { defined } from '../core/defined';
 import { parseSelector } from '../core/model';
 import type { ConflictPolicy, ItemSelector, RestoreChoices } from '../core/model';
 import type { AnyPlan, PlanLine } from '../core/plan';
@@ -52,14 +53,12 @@ export function choicesOf(options: ChoiceOptions): RestoreChoices {
     ...(initSwarm === undefined ? [] : [['initSwarm', initSwarm] satisfies Pair]),
   ];
   return {
-    ...(only === undefined ? {} : { only }),
-    ...(except === undefined ? {} : { except }),
-    ...(conflict === undefined ? {} : { conflict }),
-    ...(conflictOf === undefined
-      ? {}
-      : { conflicts: Object.fromEntries(conflictOf) as Record<string, ConflictPolicy> }),
-    ...(rename === undefined ? {} : { rename: Object.fromEntries(rename) }),
-    ...(accept === undefined ? {} : { accept }),
+    ...defined({ only, except, conflict }),
+    ...(conflictOf !== undefined && {
+      conflicts: Object.fromEntries(conflictOf) as Record<string, ConflictPolicy>,
+    }),
+    ...(rename !== undefined && { rename: Object.fromEntries(rename) }),
+    ...defined({ accept }),
     ...(answers.length === 0 ? {} : { answers: Object.fromEntries(answers) }),
   };
 }
@@ -156,7 +155,7 @@ export function secretName(id: string): string {
 export function unknownItem(text: string, next?: string) {
   return cliErrors.unknownItem({
     message: `The backup does not contain "${text}".`,
-    ...(next === undefined ? {} : { next }),
+    ...defined({ next }),
   });
 }
 

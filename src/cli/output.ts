@@ -121,7 +121,7 @@ export class Output {
         category,
         message,
         next,
-        ...(detail === undefined ? {} : { detail: this.masked(detail) }),
+        ...(detail !== undefined && { detail: this.masked(detail) }),
       });
       return;
     }

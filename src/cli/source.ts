@@ -1,6 +1,7 @@
 import { realpath, stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, relative, resolve } from 'node:path';
 import type { Command } from 'commander';
+import { defined } from '../core/defined';
 import type { SourceRef } from '../app/parts';
 import { readKey } from '../app/resolvedCluster';
 import { STDIN } from '../app/stdin';
@@ -106,10 +107,7 @@ export async function decryptionOf(
   if (kind === 'none') return {};
   if (options.privateKey !== undefined) {
     const key = await readKey(resolve(cli.terminal.cwd, options.privateKey));
-    return {
-      privateKeys: [key],
-      ...(given === undefined ? {} : { keyPassphrase: given }),
-    };
+    return { privateKeys: [key], ...defined({ keyPassphrase: given }) };
   }
   if (kind === 'passphrase' && given !== undefined) return { passphrase: given };
   const cluster = await clusterOf(cli, source);
@@ -258,9 +256,5 @@ export interface SourceDocument {
 }
 
 export function sourceDocument({ name, path, backup }: ChosenSource): SourceDocument {
-  return {
-    name,
-    path,
-    ...(backup === undefined ? {} : { backupId: backup.backup.manifest.id }),
-  };
+  return { name, path, ...defined({ backupId: backup?.backup.manifest.id }) };
 }

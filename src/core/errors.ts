@@ -1,3 +1,4 @@
+import { defined } from './defined';
 import type { ChangeResult } from './model';
 
 /**
@@ -77,7 +78,7 @@ export function errorTable<K extends string>(
           category: kind.category,
           message,
           next: next ?? kind.next,
-          ...(changes === undefined ? {} : { changes }),
+          ...defined({ changes }),
         },
         cause === undefined ? undefined : { cause },
       ),
@@ -208,14 +209,7 @@ export function toErrorInfo(error: unknown): ErrorInfo {
   }
   if (isClusterBackupError(error)) {
     const { code, category, message, next, changes } = error;
-    return {
-      code,
-      category,
-      message,
-      next,
-      detail: story(error),
-      ...(changes === undefined ? {} : { changes }),
-    };
+    return { code, category, message, next, detail: story(error), ...defined({ changes }) };
   }
   const message = error instanceof Error ? error.message : String(error);
   return {

@@ -1,3 +1,4 @@
+import { defined } from './defined';
 import { markdownCode, shellWord } from '../text/escape';
 import type { EncryptionConfig } from './config/schema';
 import { placeText, readCopyAddress } from './copyAddress';
@@ -119,8 +120,7 @@ function source(
     type: 's3',
     provider: endpoint === undefined ? 'AWS' : 'Other',
     env_auth: 'true',
-    ...(endpoint === undefined ? {} : { endpoint }),
-    ...(region === undefined ? {} : { region }),
+    ...defined({ endpoint, region }),
   };
   const path = [bucket, prefix, name].filter((part) => part !== '').join('/');
   return {

@@ -54,7 +54,7 @@ export function withChosen(
   return {
     ...choices,
     except,
-    ...(only === undefined ? {} : { only: [...only, ...missing] }),
+    ...(only !== undefined && { only: [...only, ...missing] }),
   };
 }
 

@@ -67,7 +67,7 @@ export function plainSummary(format: SnapshotFormat): SummaryReader {
       return {
         title: format.title,
         verdict: error === undefined ? whole : damaged(error),
-        ...(error === undefined ? {} : { unfit: 'Only an intact backup can be restored.' }),
+        ...(error !== undefined && { unfit: 'Only an intact backup can be restored.' }),
         opens: format.reader !== undefined,
         notices: [],
         figures: Object.entries(counts).map(([what, count]) => [count, what]),

@@ -1,5 +1,6 @@
 import { lstat } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
+import { defined } from '../core/defined';
 import { manifestSchema } from '../core/manifest';
 import type { Backup, Manifest } from '../core/model';
 import { vaultError, vaultErrors } from './errors';
@@ -81,7 +82,7 @@ async function straysOf(
     if (names.has(entry.name + UPDATING) && (await markerState(path + UPDATING)) === 'alive') {
       continue;
     }
-    strays.push({ path, cluster, ...(former === undefined ? {} : { former }) });
+    strays.push({ path, cluster, ...defined({ former }) });
   }
   return strays;
 }

@@ -1,3 +1,4 @@
+import { defined } from '../core/defined';
 import type { ErrorInfo } from '../core/errors';
 import type { Activity } from '../core/operations/activity';
 import type { Standing, StandingLine } from '../core/policy/standing';
@@ -86,8 +87,7 @@ export function clusterState(
   return {
     severity: lines[0]?.severity ?? (standing === undefined ? 'none' : calm(standing)),
     lines,
-    ...(standing?.newest === undefined ? {} : { newest: standing.newest }),
-    ...(standing?.next === undefined ? {} : { next: standing.next }),
+    ...defined({ newest: standing?.newest, next: standing?.next }),
   };
 }
 

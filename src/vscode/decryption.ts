@@ -1,3 +1,4 @@
+import { defined } from '../core/defined';
 import type { DecryptionSecrets } from '../core/ports';
 import { readKey } from '../app/resolvedCluster';
 import { ENCRYPTION_BINDING } from '../core/config/secrets';
@@ -31,7 +32,7 @@ export async function configuredDecryption(
     const keyPassphrase = secrets['encryption.privateKeyPassphrase'];
     return {
       privateKeys: [await readKey(encryption.privateKeyFile)],
-      ...(keyPassphrase === undefined ? {} : { keyPassphrase }),
+      ...defined({ keyPassphrase }),
     };
   } catch (error) {
     services.log.warn(`${entry.config.name}: ${toErrorInfo(error).message}`);

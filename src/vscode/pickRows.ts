@@ -1,4 +1,5 @@
 import type * as vscode from 'vscode';
+import { defined } from '../core/defined';
 import { editorText } from '../text/escape';
 
 /** An entry of a quick pick. Its texts are shown as they are written. */
@@ -24,10 +25,9 @@ export function rowsOf<T extends PickItem>(items: readonly T[]): Row<T>[] {
     const { icon, label, description, detail, picked, alwaysShow } = item;
     return {
       label: `${icon === undefined ? '' : `$(${icon}) `}${editorText(label)}`,
-      ...(description === undefined ? {} : { description: editorText(description) }),
-      ...(detail === undefined ? {} : { detail: editorText(detail) }),
-      ...(picked === undefined ? {} : { picked }),
-      ...(alwaysShow === undefined ? {} : { alwaysShow }),
+      ...(description !== undefined && { description: editorText(description) }),
+      ...(detail !== undefined && { detail: editorText(detail) }),
+      ...defined({ picked, alwaysShow }),
       item,
     };
   });

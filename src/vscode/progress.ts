@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { defined } from '../core/defined';
 import { editorText } from '../text/escape';
 
 /** How something goes on that a notification shows. */
@@ -29,10 +30,7 @@ export async function withProgress<T>(
     return run({
       signal: abort.signal,
       report: (message, increment) =>
-        notification.report({
-          message: editorText(message),
-          ...(increment === undefined ? {} : { increment }),
-        }),
+        notification.report({ message: editorText(message), ...defined({ increment }) }),
     });
   });
 }

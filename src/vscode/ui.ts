@@ -118,7 +118,7 @@ export const editorUi: Ui = {
     // A dialog shows plain text.
     const options = {
       modal: true,
-      ...(detail === undefined ? {} : { detail: printable(detail) }),
+      ...(detail !== undefined && { detail: printable(detail) }),
     };
     const items: vscode.MessageItem[] = buttons.map((title) => ({ title }));
     if (leave !== undefined) items.push({ title: leave, isCloseAffordance: true });

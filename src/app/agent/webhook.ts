@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { defined } from '../../core/defined';
 import type { AgentEvent } from '../../core/agent/ports';
 import { agentErrors } from '../../core/agent/problem';
 import { isClusterBackupError, throwIfCancelled } from '../../core/errors';
@@ -14,17 +15,14 @@ export function webhookBody(event: AgentEvent): string {
     cluster,
     at,
     text: messageText(text),
-    ...(schedule === undefined ? {} : { schedule }),
-    ...(backupId === undefined ? {} : { backupId }),
-    ...(error === undefined
-      ? {}
-      : {
-          error: {
-            code: error.code,
-            message: messageText(error.message),
-            next: messageText(error.next),
-          },
-        }),
+    ...defined({ schedule, backupId }),
+    ...(error !== undefined && {
+      error: {
+        code: error.code,
+        message: messageText(error.message),
+        next: messageText(error.next),
+      },
+    }),
     version: VERSION,
   });
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defined } from '../../core/defined';
 import { errorTable } from '../../core/errors';
 import type { Activity } from '../../core/operations/activity';
 import type { ProgressUpdate } from '../../core/ports';
@@ -94,23 +95,20 @@ export function toActivity(
     by: start.by,
     started: start.at,
     state: end?.state ?? (isAlive ? 'running' : 'interrupted'),
-    ...(start.subject === undefined ? {} : { subject: start.subject }),
-    ...(start.from === undefined ? {} : { from: start.from }),
-    ...(start.scheduled === undefined ? {} : { scheduled: start.scheduled }),
-    ...(end === undefined ? {} : { finished: end.at }),
-    ...(end?.backupId === undefined ? {} : { backupId: end.backupId }),
-    ...(end?.error === undefined ? {} : { error: end.error }),
-    ...(progress === undefined ? {} : { progress: toUpdate(progress) }),
+    ...defined({
+      subject: start.subject,
+      from: start.from,
+      scheduled: start.scheduled,
+      finished: end?.at,
+      backupId: end?.backupId,
+      error: end?.error,
+    }),
+    ...(progress !== undefined && { progress: toUpdate(progress) }),
   };
 }
 
 function toUpdate(line: z.infer<typeof progressLine>): ProgressUpdate {
-  return {
-    phase: line.phase,
-    ...(line.done === undefined ? {} : { done: line.done }),
-    ...(line.total === undefined ? {} : { total: line.total }),
-    ...(line.unit === undefined ? {} : { unit: line.unit }),
-  };
+  return { phase: line.phase, ...defined({ done: line.done, total: line.total, unit: line.unit }) };
 }
 
 /** The line for a person; empty where it says nothing to one. */

@@ -1,6 +1,7 @@
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
+import { defined } from '../../core/defined';
 import { startHeartbeat } from '../../vault/heartbeat';
 import { open, patiently } from '../../vault/patient';
 import type { ActivityWriter, NewActivity } from '../../core/operations/activity';
@@ -46,8 +47,7 @@ export async function startActivityWriter(
     cluster: activity.cluster,
     by: activity.by,
     at: now(),
-    ...(activity.subject === undefined ? {} : { subject: activity.subject }),
-    ...(activity.from === undefined ? {} : { from: activity.from }),
+    ...defined({ subject: activity.subject, from: activity.from }),
     ...(activity.scheduled === true ? { scheduled: true } : {}),
   });
   const heartbeat = startHeartbeat(path);
@@ -75,10 +75,10 @@ export async function startActivityWriter(
         event: 'end',
         at: now(),
         state: end.state === 'running' ? 'done' : end.state,
-        ...(end.backupId === undefined ? {} : { backupId: end.backupId }),
-        ...(end.error === undefined
-          ? {}
-          : { error: { ...end.error, message: messageText(end.error.message) } }),
+        ...defined({ backupId: end.backupId }),
+        ...(end.error !== undefined && {
+          error: { ...end.error, message: messageText(end.error.message) },
+        }),
       });
       if (!isResponding) return;
       const file = await open(path, 'r').catch(() => undefined);

@@ -52,7 +52,7 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
             vault,
             ...answers[index],
             backups: own.length,
-            ...(last === undefined ? {} : { lastBackup: backupDocument(last) }),
+            ...(last !== undefined && { lastBackup: backupDocument(last) }),
           };
         });
         throwIfCancelled(cli.context.signal);

@@ -1,5 +1,6 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
+import { defined } from '../../core/defined';
 import { announces, canPlace } from '../../core/backupQuestions';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import { labelProblem } from '../../core/model';
@@ -152,12 +153,7 @@ async function create(cli: Cli, name: string, options: Options): Promise<NewBack
     options.newPassphrase === true ||
     (encryption.kind === 'passphrase' && [...cli.answers.values()].includes(encryption.passphrase));
   const operations = await cli.operations();
-  let what = {
-    ...(mode === undefined ? {} : { mode }),
-    ...(scope === undefined ? {} : { scope }),
-    ...(on === undefined ? {} : { on }),
-    ...(answers === undefined ? {} : { answers }),
-  };
+  let what = defined({ mode, scope, on, answers });
   if (dryRun || isPlanned) {
     let plan = await operations.planBackup({ cluster, ...what }, context);
     refuseUnaskedAnswers('backup', { answers: answers ?? {} }, plan.items);
@@ -270,8 +266,5 @@ function scopeOf(
       next: 'Keep at least one part.',
     });
   }
-  return {
-    ...(part.length + noPart.length === 0 ? {} : { parts: taken }),
-    ...(only === undefined ? {} : { only }),
-  };
+  return { ...(part.length + noPart.length === 0 ? {} : { parts: taken }), ...defined({ only }) };
 }

@@ -1,5 +1,6 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
+import { defined } from '../../core/defined';
 import type { ResolvedCluster } from '../../app/resolvedCluster';
 import { coreErrors } from '../../core/errors';
 import { labelProblem } from '../../core/model';
@@ -207,12 +208,7 @@ function addDownload(command: Command, withCli: WithCli): void {
         const operations = await cli.operations();
         const decryption = await decryptionOf(cli, cluster, kept, given);
         const backup = await operations.fetchHosted(
-          {
-            cluster,
-            id: kept.id,
-            ...(label === undefined ? {} : { label }),
-            ...(decryption === undefined ? {} : { decryption }),
-          },
+          { cluster, id: kept.id, ...defined({ label, decryption }) },
           context,
         );
         tellBackup(cli, `Downloaded "${kept.name}" to the vault`, backup, config.vault);

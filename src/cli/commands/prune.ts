@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { defined } from '../../core/defined';
 import type { Operations } from '../../app/operations';
 import type { PolicyPlace } from '../../app/policyOperations';
 import type { ClusterConfig } from '../../core/config/parse';
@@ -70,7 +71,7 @@ export function pruneCommand(program: Command, withCli: WithCli): void {
       cli.out.document({
         prunes: planned.map(({ vault, plan, copies, result }) => ({
           ...{ vault, plan, ...result },
-          ...(copies === undefined ? {} : { copies }),
+          ...defined({ copies }),
         })),
       });
       refuseStopped(planned);
@@ -97,7 +98,7 @@ async function planOf(
   const place = await placeOf(cli, cluster);
   const plan = await operations.planPrune({ ...place, policy }, cli.context);
   const copies = await copiesOf(cli, operations, cluster, { place, policy });
-  return { place, vault: cluster.vault, plan, ...(copies === undefined ? {} : { copies }) };
+  return { place, vault: cluster.vault, plan, ...defined({ copies }) };
 }
 
 /** What will lie where the configuration has backups copied, within a year. */
@@ -130,20 +131,13 @@ async function placeOf(cli: Cli, cluster: ClusterConfig): Promise<PolicyPlace> {
 /** @throws `cli.usage` for numbers that can't be meant */
 function retentionOf({ policy = {} }: ClusterConfig, options: PolicyOptions): VaultRetention {
   const { schedules = [], manualCount, maxBackups, timeZone, smallerBy } = policy;
-  const counts = {
-    ...(manualCount === undefined ? {} : { manualCount }),
-    ...(maxBackups === undefined ? {} : { maxBackups }),
-  };
+  const counts = defined({ manualCount, maxBackups });
   const tried = policyWith({ schedules, ...counts }, options);
   const problem = policyProblems(tried, 'vault').find(({ severity }) => severity === 'blocker');
   if (problem !== undefined) {
     throw cliErrors.usage({ message: problem.text, next: 'Correct the policy options.' });
   }
-  return {
-    ...tried,
-    ...(timeZone === undefined ? {} : { timeZone }),
-    ...(smallerBy === undefined ? {} : { smallerBy }),
-  };
+  return { ...tried, ...defined({ timeZone, smallerBy }) };
 }
 
 function tellPlan({ out }: Cli, { plan, copies = [] }: Planned): void {

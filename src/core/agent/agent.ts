@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
+import { defined } from '../defined';
 import { toErrorInfo } from '../errors';
 import { BackgroundQueue } from './backgroundQueue';
 import { CheckLane } from './checkLane';
@@ -130,12 +131,12 @@ class Loop implements Agent {
     const { current } = this.checks;
     return {
       started: this.started,
-      ...(this.lastTurn === undefined ? {} : { lastTurn: this.lastTurn }),
+      ...defined({ lastTurn: this.lastTurn }),
       clusters: [...this.runs.values()].map((run) => ({
         ...run.state(current?.key === run.cluster.key ? { since: current.since } : undefined),
         ...this.copies.stateOf(run),
       })),
-      ...(this.error === undefined ? {} : { error: this.error }),
+      ...defined({ error: this.error }),
     };
   }
 

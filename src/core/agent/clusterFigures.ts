@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { standingOf } from '../policy/standing';
 import type { Standing } from '../policy/standing';
@@ -44,7 +45,7 @@ export function figuresOf(
     damaged,
     checksOverdue,
     ...(oldestCheck === Infinity ? {} : { oldestCheck }),
-    ...(standing.newest === undefined ? {} : { lastSuccess: standing.newest }),
+    ...defined({ lastSuccess: standing.newest }),
   };
 }
 

@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import { lacksText } from '../model';
@@ -149,15 +150,13 @@ export class ClusterRun {
       key,
       name,
       ...check,
-      ...(problem === undefined ? {} : { problem }),
-      ...(locked === undefined ? {} : { locked }),
+      ...defined({ problem, locked }),
       ...this.record.state(),
-      ...(next === undefined ? {} : { next }),
+      ...defined({ next }),
       pruned: this.prunes.removed,
       ...figuresOf(this.cluster, this.backups, this.parts.clock.now(), {
         running,
-        ...(failure === undefined ? {} : { failure }),
-        ...(problem === undefined ? {} : { problem }),
+        ...defined({ failure, problem }),
       }),
     };
   }

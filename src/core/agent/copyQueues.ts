@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import { placeText } from '../copyAddress';
 import { BackgroundQueue } from './backgroundQueue';
 import type { ClusterRun } from './clusterRun';
@@ -40,7 +41,7 @@ export class CopyQueues {
     return {
       copies: copies.map(({ to }) => {
         const problem = this.queues.get(to)?.problemOf(run);
-        return { to, ...(problem === undefined ? {} : { problem }) };
+        return { to, ...defined({ problem }) };
       }),
     };
   }

@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import { placeText } from '../copyAddress';
 import type { ErrorInfo } from '../errors';
 import { lacksText } from '../model';
@@ -62,7 +63,7 @@ export class NoticeBook {
     this.isMissedTold = false;
     if (!wasTold) return;
     const text = `Backups of "${this.name}" work again.`;
-    this.recovered(text, { schedule, ...(backupId === undefined ? {} : { backupId }) });
+    this.recovered(text, { schedule, ...defined({ backupId }) });
   }
 
   /** @param backups all there are */

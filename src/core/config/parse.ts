@@ -2,6 +2,7 @@ import { getNodeValue } from 'jsonc-parser';
 import type { JSONPath, Node } from 'jsonc-parser';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type * as z from 'zod';
+import { defined } from '../defined';
 import { readCopyAddress } from '../copyAddress';
 import { expandHome } from '../home';
 import { CLUSTER_NAME_PATTERN } from '../model';
@@ -77,7 +78,7 @@ export function parseConfig(source: string, file: string, options: ParseOptions)
   const lineOf = lineCounter(text);
   const into = (list: ConfigProblem[]) => (offset: number, message: string, cluster?: string) => {
     const line = lineOf(offset);
-    list.push({ message, offset, line, ...(cluster === undefined ? {} : { cluster }) });
+    list.push({ message, offset, line, ...defined({ cluster }) });
   };
   const { tree, problems } = readJson(text);
   const report = into(result.problems);
@@ -282,9 +283,9 @@ function resolveKeyPaths(absolute: Absolute, encryption: EncryptionConfig): Encr
   return {
     ...encryption,
     publicKeys: encryption.publicKeys.map((path) => absolute(path)),
-    ...(encryption.privateKeyFile === undefined
-      ? {}
-      : { privateKeyFile: absolute(encryption.privateKeyFile) }),
+    ...(encryption.privateKeyFile !== undefined && {
+      privateKeyFile: absolute(encryption.privateKeyFile),
+    }),
   };
 }
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defined } from '../defined';
 import type { SystemDefinition } from '../ports';
 import { intervalProblem } from '../retention/interval';
 import { policyProblems } from '../retention/settings';
@@ -158,14 +159,7 @@ export interface PolicyFault {
  */
 export function policyFaults(policy: PolicyConfig, system: SystemDefinition): PolicyFault[] {
   const { schedules = [], manualCount, maxBackups, mode, parts = [] } = policy;
-  const faults = policyProblems(
-    {
-      schedules,
-      ...(manualCount === undefined ? {} : { manualCount }),
-      ...(maxBackups === undefined ? {} : { maxBackups }),
-    },
-    'vault',
-  )
+  const faults = policyProblems({ schedules, ...defined({ manualCount, maxBackups }) }, 'vault')
     .filter(({ severity }) => severity === 'blocker')
     .map(({ field, text }) => ({ path: pathOf(field), message: text }));
   const { modes, retention } = system.capabilities;

@@ -38,10 +38,10 @@ export function readPolicy(text: string, cluster: string): WrittenPolicy {
     return valueAt(text, [field]) === undefined ? 'nobody' : 'file';
   };
   return {
-    ...(own === undefined ? {} : { own: parsed(own, `The policy of "${cluster}"`) }),
-    ...(inherited === undefined
-      ? {}
-      : { inherited: parsed(inherited, 'The policy of the whole file') }),
+    ...(own !== undefined && { own: parsed(own, `The policy of "${cluster}"`) }),
+    ...(inherited !== undefined && {
+      inherited: parsed(inherited, 'The policy of the whole file'),
+    }),
     encryption: saidBy('encryption'),
     vault: saidBy('vault'),
   };

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defined } from '../defined';
 import { readCopyAddress } from '../copyAddress';
 import { CLUSTER_NAME_PATTERN } from '../model';
 import type { SystemDefinition } from '../ports';
@@ -96,7 +97,7 @@ function drillSchema(host: SystemDefinition['scratchHost']) {
       every: interval.describe(
         'A number and a unit: 2w, 1M. You are notified immediately if a rehearsal fails.',
       ),
-      ...(host === undefined ? {} : { host }),
+      ...defined({ host }),
     })
     .optional()
     .describe(

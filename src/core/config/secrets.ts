@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defined } from '../defined';
 import { decodeText } from './textFile';
 
 /** A secret that a cluster needs, and where it comes from. */
@@ -117,7 +118,7 @@ export function readSecret(raw: string | Uint8Array): SecretText {
   return {
     value,
     ...(before === value || before === '' ? {} : { before }),
-    ...(problem === undefined ? {} : { problem }),
+    ...defined({ problem }),
   };
 }
 

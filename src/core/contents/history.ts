@@ -41,8 +41,8 @@ export class History {
       change: thing === undefined ? 'removed' : before?.thing === undefined ? 'added' : 'changed',
       id,
       created,
-      ...(before === undefined ? {} : { after: { id: before.id, created: before.created } }),
-      ...(thing === undefined ? {} : { kind: thing.kind, size: thing.size }),
+      ...(before !== undefined && { after: { id: before.id, created: before.created } }),
+      ...(thing !== undefined && { kind: thing.kind, size: thing.size }),
     };
     this.versions.push(version);
     return version;

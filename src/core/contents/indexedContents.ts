@@ -1,4 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises';
+import { defined } from '../defined';
 import type {
   Contents,
   ContentsEntry,
@@ -128,5 +129,5 @@ function entryOf(thing: Thing, withFacts = false): ContentsEntry {
   const entry = { path, kind, size, ...(secret ? { secret } : {}) };
   if (!withFacts) return entry;
   const { facts, changed } = thing;
-  return { ...entry, facts, ...(changed === undefined ? {} : { changed }) };
+  return { ...entry, facts, ...defined({ changed }) };
 }

@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import { throwIfCancelled } from '../errors';
 import type { Contents, RunContext, StoredFile, StoredFiles, Stretch, Thing } from '../ports';
 import { KEY_MARK, MOST_BYTES } from './notes';
@@ -64,7 +65,7 @@ export async function searchFiles(
     const { bytes } = await thing.content(false);
     if (!bytes.includes(text)) found.delete(thing.path);
   }
-  return { found: [...found.values()], ...(next === undefined ? {} : { next }), left };
+  return { found: [...found.values()], ...defined({ next }), left };
 }
 
 /** Looks for a text in a file that comes block by block: each is seen with the end of the one before. */

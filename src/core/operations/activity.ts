@@ -1,4 +1,5 @@
 import { ulid } from 'ulid';
+import { defined } from '../defined';
 import { redact } from '../redact';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
@@ -135,7 +136,7 @@ export async function recorded<T>(
     if (found !== undefined) log.error(`${found.code}: ${found.message} ${found.next}`);
     await writer.finish({
       ...(found === undefined ? { state: 'done' } : { state: 'failed', error: maskedInfo(found) }),
-      ...(id === undefined ? {} : { backupId: id }),
+      ...defined({ backupId: id }),
     });
     return result;
   } catch (error) {

@@ -40,7 +40,7 @@ export async function adoptFile(
     format: options.format.id,
     origin: { kind: 'adopted' as const },
     finished: now.toISOString(),
-    ...(former === undefined ? {} : { notes: [formerText(former)] }),
+    ...(former !== undefined && { notes: [formerText(former)] }),
   };
   try {
     const result = await verifySource(source, { ...options, decryption: {} }, context);

@@ -1,4 +1,5 @@
 import { ulid } from 'ulid';
+import { defined } from '../defined';
 import { coreErrors, throwIfCancelled } from '../errors';
 import type { ErrorOccurrence } from '../errors';
 import { labelProblem } from '../model';
@@ -129,15 +130,12 @@ async function keep(
       version: 1,
       id: options.id,
       cluster: parts.name,
-      system: {
-        kind: definition.id,
-        ...(source.systemVersion === undefined ? {} : { version: source.systemVersion }),
-      },
+      system: { kind: definition.id, ...defined({ version: source.systemVersion }) },
       format: report.format,
-      ...(options.mode === undefined ? {} : { mode: options.mode }),
+      ...defined({ mode: options.mode }),
       ...(options.label ? { label: options.label } : {}),
-      ...(source.origin === undefined ? {} : { source: { ...source.origin } }),
-      ...(options.scope === undefined ? {} : { scope: scopeTaken(options.scope, definition) }),
+      ...(source.origin !== undefined && { source: { ...source.origin } }),
+      ...(options.scope !== undefined && { scope: scopeTaken(options.scope, definition) }),
       origin: options.origin ?? { kind: 'manual' },
       created: options.created.toISOString(),
       finished,
@@ -245,6 +243,6 @@ export function blockedBackup(
   const next = blockers[0]?.detail?.replace(/[.\s]*$/, '.');
   return {
     message: `Cluster "${cluster}" can't be backed up now: ${titles.join('; ')}.`,
-    ...(next === undefined ? {} : { next }),
+    ...defined({ next }),
   };
 }

@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import { copyFolders, copyName } from '../copyNames';
 import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { Backup, Manifest } from '../model';
@@ -168,15 +169,9 @@ class LocationUpdate {
     }
     const { copies: _, ...rest } = manifest;
     const from = await vault.id?.();
-    const copy = { ...rest, file: name, ...(from === undefined ? {} : { vault: from }) };
+    const copy = { ...rest, file: name, ...defined({ vault: from }) };
     await this.writeManifest(at, copy);
-    await noteCopy(
-      vault,
-      id,
-      target.to,
-      (made) => ({ made, ...(verified === undefined ? {} : { verified }) }),
-      context,
-    );
+    await noteCopy(vault, id, target.to, (made) => ({ made, ...defined({ verified }) }), context);
     report.copied.push(id);
     report.stored = (report.stored ?? 0) + 1;
     context.log.info(`${parts.cluster}: copied ${manifest.file} to ${target.to}.`);

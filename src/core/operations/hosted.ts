@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { defined } from '../defined';
 import { ClusterBackupError, coreErrors, throwIfCancelled, toErrorInfo } from '../errors';
 import type { Backup, HostedBackup, HostedListing, HostedRef, RestoreChoices } from '../model';
 import type { HostedRestorePlan } from '../plan';
@@ -168,7 +169,7 @@ async function planned(
     choices,
     possible: !items.some(({ severity }) => severity === 'blocker'),
     safetyBackup: safetyBackup && noSafetyBackup === undefined,
-    ...(noSafetyBackup === undefined ? {} : { noSafetyBackup }),
+    ...defined({ noSafetyBackup }),
     fingerprint: fingerprintOf(parts.name, backup, choices),
   };
   return { plan, lines };

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { defined } from '../defined';
 import { coreErrors } from '../errors';
 import type { PlannedChange, RestorePlan } from '../plan';
 import type { ChangeResult, HostedBackup } from '../model';
@@ -40,7 +41,7 @@ export async function restoreItems(
   if (blocker !== undefined || !hasWork(now.changes)) {
     throw coreErrors.notRestorable({
       message: `Cluster "${plan.cluster}" can't be restored from ${plan.source}: ${blocker?.title ?? 'none of the chosen objects needs a change'}.`,
-      ...(blocker?.detail === undefined ? {} : { next: blocker.detail }),
+      ...defined({ next: blocker?.detail }),
     });
   }
   const safetyBackup = await steps.safetyBackup();
@@ -57,11 +58,7 @@ export async function restoreItems(
     else context.log.info(line);
   }
   refuseIncomplete(plan, results, safetyBackup);
-  return {
-    checks: [],
-    changes: results,
-    ...(safetyBackup === undefined ? {} : { safetyBackup }),
-  };
+  return { checks: [], changes: results, ...defined({ safetyBackup }) };
 }
 
 /** What the person confirmed is what is done: another action, name or target needs another look. */

@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import { coreErrors } from '../errors';
 import type { AnyPlan, PlanLine } from '../plan';
 
@@ -38,6 +39,6 @@ export function refuseBlocked({ possible, items, cluster, source }: AnyPlan): vo
   const blockers = items.filter(({ severity }) => severity === 'blocker');
   throw coreErrors.notRestorable({
     message: `Cluster "${cluster}" can't be restored from ${source}: ${blockers.map((b) => b.title).join('; ')}.`,
-    ...(blockers[0]?.detail === undefined ? {} : { next: blockers[0].detail }),
+    ...defined({ next: blockers[0]?.detail }),
   });
 }

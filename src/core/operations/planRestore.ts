@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
+import { defined } from '../defined';
 import { coreErrors, toErrorInfo } from '../errors';
 import type { Inventory, RestoreChoices } from '../model';
 import type { PlannedChange, RestoreComparison, RestorePlan, RestorePlanItem } from '../plan';
@@ -87,25 +88,25 @@ export async function planRestore(
   return {
     cluster: parts.name,
     system: parts.definition.id,
-    ...(manifest === undefined ? {} : { backupId: manifest.id }),
+    ...defined({ backupId: manifest?.id }),
     source: source.name,
-    ...(time === undefined
-      ? {}
-      : { contentTime: time, age: Math.max(0, (now - Date.parse(time)) / 1000) }),
+    ...(time !== undefined && {
+      contentTime: time,
+      age: Math.max(0, (now - Date.parse(time)) / 1000),
+    }),
     content,
     current,
     comparison: own.changes === undefined ? compare(content, current) : [],
     items,
-    ...(own.changes === undefined ? {} : { changes: own.changes }),
+    ...defined({ changes: own.changes }),
     ...(own.changes === undefined && options.choices === undefined
       ? {}
       : { choices: options.choices ?? {} }),
-    ...(own.safety === undefined ? {} : { safetyScope: own.safety }),
-    ...(own.looks === undefined ? {} : { looks: own.looks }),
+    ...defined({ safetyScope: own.safety, looks: own.looks }),
     possible: !items.some((i) => i.severity === 'blocker') && hasWork(own.changes),
     safetyBackup: wantsSafety && full === undefined,
-    ...(noSafetyBackup === undefined ? {} : { noSafetyBackup }),
-    ...(tokens === undefined ? {} : { asksForSecret: { field: 'token', reason: tokens.title } }),
+    ...defined({ noSafetyBackup }),
+    ...(tokens !== undefined && { asksForSecret: { field: 'token', reason: tokens.title } }),
     fingerprint,
   };
 }

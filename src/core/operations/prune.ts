@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import {
   ClusterBackupError,
   coreErrors,
@@ -121,8 +122,8 @@ async function look(
     policy,
     items,
     frees: bytesOf(items.filter(({ keep }) => !keep)),
-    ...(good === undefined ? {} : { lastGood: new Date(good.created).toISOString() }),
-    ...(stopped === undefined ? {} : { stopped }),
+    ...(good !== undefined && { lastGood: new Date(good.created).toISOString() }),
+    ...defined({ stopped }),
   };
   const going = new Set(items.flatMap(({ id, keep }) => (keep ? [] : [id])));
   return { plan, going, restsOn: restsOn(judged, now.getTime()) };
@@ -179,7 +180,7 @@ async function pruneLocked(
     return isGoing;
   });
   const { stopped } = now.plan;
-  return { removed, frees: bytesOf(removed), ...(stopped === undefined ? {} : { stopped }) };
+  return { removed, frees: bytesOf(removed), ...defined({ stopped }) };
 }
 
 /** What somebody may have found out or wished since all was decided. */

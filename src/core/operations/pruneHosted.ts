@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import { throwIfCancelled } from '../errors';
 import { decideHosted } from '../policy/hosted';
 import type { RunContext } from '../ports';
@@ -31,7 +32,7 @@ export async function planPruneHosted(
     policy,
     items,
     frees: bytesOf(items.filter(({ keep }) => !keep)),
-    ...(stopped === undefined ? {} : { stopped }),
+    ...defined({ stopped }),
   };
 }
 
@@ -61,7 +62,7 @@ export async function pruneHosted(
       await hosted.remove(ref, c);
       return true;
     });
-    return { removed, frees: bytesOf(removed), ...(stopped === undefined ? {} : { stopped }) };
+    return { removed, frees: bytesOf(removed), ...defined({ stopped }) };
   };
   return lockedFor(parts, 'prune', context, (c) => record(c, prune));
 }

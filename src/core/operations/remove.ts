@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import { coreErrors } from '../errors';
 import type { Backup, HostedBackup, HostedRef } from '../model';
 import type { PlanLine, RemovePlan } from '../plan';
@@ -98,6 +99,6 @@ export function refuseBlockedRemoval({ backup, items }: RemovePlan<HostedBackup>
   if (blockers.length === 0) return;
   throw coreErrors.notRemovable({
     message: `${backup.name} can't be deleted: ${blockers.map(({ title }) => title).join('; ')}.`,
-    ...(blockers[0]?.detail === undefined ? {} : { next: blockers[0].detail }),
+    ...defined({ next: blockers[0]?.detail }),
   });
 }

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { defined } from '../defined';
 import { ClusterBackupError, coreErrors, throwIfCancelled, toErrorInfo } from '../errors';
 import { lacksText } from '../model';
 import type { Backup, BackupScope } from '../model';
@@ -70,17 +71,15 @@ export async function restore(
     }
     locked.progress({ phase: 'Checking the cluster' });
     const checks = await adapter.checkRestored(request, options.checkSecrets ?? {}, locked);
-    const result = { checks, ...(safetyBackup === undefined ? {} : { safetyBackup }) };
+    const result = { checks, ...defined({ safetyBackup }) };
     const wrong = checks.filter((c) => c.found !== undefined && c.found !== c.expected);
     if (wrong.length > 0) {
       const list = wrong.map((c) => `${c.name}: ${c.expected} expected, ${c.found ?? '?'} found`);
       throw coreErrors.checkAfterRestore({
         message: `Cluster "${parts.name}" accepted the snapshot, but its contents differ from it (${list.join('; ')}).`,
-        ...(safetyBackup === undefined
-          ? {}
-          : {
-              next: `Check the differences. The previous state is in safety backup ${safetyBackup}.`,
-            }),
+        ...(safetyBackup !== undefined && {
+          next: `Check the differences. The previous state is in safety backup ${safetyBackup}.`,
+        }),
       });
     }
     return result;

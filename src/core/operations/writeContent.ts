@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { PassThrough, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { defined } from '../defined';
 import { coreErrors, throwIfCancelled } from '../errors';
 import { giveBack } from '../lentBlocks';
 import { AS_STORED } from '../ports';
@@ -158,10 +159,5 @@ export async function writeSealed(
 }
 
 function progressOf({ size, phase }: BackupSource, done: number): ProgressUpdate {
-  return {
-    phase: phase ?? 'Backing up',
-    done,
-    unit: 'bytes',
-    ...(size === undefined ? {} : { total: size }),
-  };
+  return { phase: phase ?? 'Backing up', done, unit: 'bytes', ...defined({ total: size }) };
 }

@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import type { CopyTarget } from '../config/policy';
 import type { PolicyBackup } from './policyBackup';
 
@@ -26,6 +27,6 @@ export function placesWithoutNewest(
   return copies.flatMap(({ to }) => {
     if (newest.copies?.includes(to) === true) return [];
     const last = good.find((backup) => backup.copies?.includes(to));
-    return { to, newest, ...(last === undefined ? {} : { last }) };
+    return { to, newest, ...defined({ last }) };
   });
 }

@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import type { EditedPolicy } from '../config/policyText';
 import { decide } from '../retention/decide';
 import type { RetentionStop } from '../retention/guards';
@@ -26,7 +27,7 @@ export function goingNow(
   return {
     ids: new Set(going.map(({ id }) => id)),
     why: new Map(going.map(({ id, why }) => [id, why])),
-    ...(stopped === undefined ? {} : { stopped }),
+    ...defined({ stopped }),
   };
 }
 

@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import type { Backup } from '../model';
 
 /** What a policy has to know of a backup. Plain data. */
@@ -46,18 +47,16 @@ export function policyBackup({ manifest, state }: Backup): PolicyBackup {
     ...(origin.kind === 'safety' ? { safety: true } : {}),
     ...(isPart(scope) ? { part: true } : {}),
     pinned: pin === true,
-    ...(restored === undefined ? {} : { restored: Date.parse(restored) }),
+    ...(restored !== undefined && { restored: Date.parse(restored) }),
     check: checkOf(manifest),
-    ...(verification === undefined ? {} : { checked: Date.parse(verification.at) }),
+    ...(verification !== undefined && { checked: Date.parse(verification.at) }),
     missing: state === 'missing',
-    ...(incomplete === undefined ? {} : { incomplete }),
+    ...defined({ incomplete }),
     bytes,
-    ...(manifest.drill === undefined
-      ? {}
-      : {
-          rehearsed: { at: Date.parse(manifest.drill.at), isGood: manifest.drill.result === 'ok' },
-        }),
-    ...(manifest.copies === undefined ? {} : { copies: manifest.copies.map(({ at }) => at) }),
+    ...(manifest.drill !== undefined && {
+      rehearsed: { at: Date.parse(manifest.drill.at), isGood: manifest.drill.result === 'ok' },
+    }),
+    ...defined({ copies: manifest.copies?.map(({ at }) => at) }),
     alike: JSON.stringify([format, mode, scope, encryption.kind, incomplete]),
   };
 }

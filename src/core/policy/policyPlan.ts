@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import { policySchema, policyFaults } from '../config/policy';
 import { configErrors } from '../config/configErrors';
 import { EDITED_FIELDS } from '../config/edit';
@@ -96,10 +97,7 @@ function goingLines(
 
 function otherLines(policy: EditedPolicy): PlanLine[] {
   const { schedules = [], manualCount, maxBackups } = policy;
-  const limits = {
-    ...(manualCount === undefined ? {} : { manualCount }),
-    ...(maxBackups === undefined ? {} : { maxBackups }),
-  };
+  const limits = defined({ manualCount, maxBackups });
   const problems = policyProblems({ schedules, ...limits }, 'vault');
   const lines = problems
     .filter(({ severity }) => severity === 'warning')

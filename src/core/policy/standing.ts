@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import type { PolicyConfig } from '../config/policy';
 import type { ErrorInfo } from '../errors';
 import { lacksText } from '../model';
@@ -76,8 +77,7 @@ export function standingOf(
   return {
     state: lines[0]?.severity ?? (isAsked ? 'good' : 'none'),
     lines,
-    ...(verified === undefined ? {} : { newest: verified.created }),
-    ...(due === undefined ? {} : { next: due.next.getTime() }),
+    ...defined({ newest: verified?.created, next: due?.next.getTime() }),
   };
 }
 

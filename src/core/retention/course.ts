@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import { isWhole, lastRestored } from './guards';
 import { holdsOf } from './holds';
 import type { Hold, KeptBackup, PolicyCalendar } from './holds';
@@ -76,12 +77,7 @@ function guardsOf(backups: readonly Entry[]): Guard[] {
 function guard(holds: Hold[], by: string, until: number): void {
   if (holds.some((hold) => (hold.until ?? Infinity) >= until)) return;
   const why = holds.at(-1)?.why;
-  holds.push({
-    by,
-    passing: true,
-    ...(until === Infinity ? {} : { until }),
-    ...(why === undefined ? {} : { why }),
-  });
+  holds.push({ by, passing: true, ...(until === Infinity ? {} : { until }), ...defined({ why }) });
 }
 
 /** When the last that holds a backup lets go, or its own end comes. */

@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { Rhythm } from '../schedule/moments';
 import { momentsOf } from '../schedule/moments';
@@ -58,11 +59,7 @@ export function forecastVault(
   counted.sort(olderFirst);
   const isComing = new Set(coming.map(({ id }) => id));
   const { schedules = [], manualCount, maxBackups, timeZone: zone } = keep;
-  const model = {
-    schedules,
-    ...(manualCount === undefined ? {} : { manualCount }),
-    ...(maxBackups === undefined ? {} : { maxBackups }),
-  };
+  const model = { schedules, ...defined({ manualCount, maxBackups }) };
   const entries = counted.map(({ created, scheduled, ...backup }): Entry => ({
     ...backup,
     made: created,

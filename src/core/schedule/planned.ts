@@ -51,7 +51,7 @@ export function dueOf(
     since: new Date(since),
     due: newest === undefined || newest < since,
     next: new Date(moments.after(time)),
-    ...(newest === undefined ? {} : missedAfter(moments, newest, time)),
+    ...(newest !== undefined && missedAfter(moments, newest, time)),
   };
 }
 

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { defined } from '../../core/defined';
 import { ensureDebianPackage } from './debian';
 import { cacheFolder, makeOnce, repositoryRoot } from './folders';
 import { type Log, silent } from './log';
@@ -180,7 +181,7 @@ export async function serveVSCode(options: ServeOptions): Promise<ServedVSCode> 
       dataDir: options.dataDir,
       folderUrl: (folder, parameters = {}) => {
         const token = options.connectionToken;
-        const query = { ...(token === undefined ? {} : { tkn: token }), folder, ...parameters };
+        const query = { ...defined({ tkn: token }), folder, ...parameters };
         return `${origin}/?${new URLSearchParams(query).toString()}`;
       },
       output: server.output,

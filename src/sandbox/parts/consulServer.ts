@@ -1,5 +1,6 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { defined } from '../../core/defined';
 import { ensureConsul } from './consulBinary';
 import { temporaryFolder } from './folders';
 import { type Reply, httpRequest } from './http';
@@ -147,7 +148,7 @@ async function prepare(program: string, options: ConsulOptions): Promise<Running
       method,
       headers: sent ? { 'X-Consul-Token': sent } : {},
       ...identity,
-      ...(body === undefined ? {} : { body }),
+      ...defined({ body }),
     });
   };
 
@@ -287,18 +288,16 @@ function serverConfig(facts: ServerFacts): Record<string, unknown> {
       grpc: -1,
       ...(atLeast(14) ? { grpc_tls: -1 } : {}),
     },
-    ...(masterToken === undefined
-      ? {}
-      : {
-          acl: {
-            enabled: true,
-            default_policy: 'deny',
-            tokens: {
-              [atLeast(11) ? 'initial_management' : 'master']: masterToken,
-              agent: masterToken,
-            },
-          },
-        }),
+    ...(masterToken !== undefined && {
+      acl: {
+        enabled: true,
+        default_policy: 'deny',
+        tokens: {
+          [atLeast(11) ? 'initial_management' : 'master']: masterToken,
+          agent: masterToken,
+        },
+      },
+    }),
     ...(tls && {
       ca_file: tls.caFile,
       cert_file: join(facts.folder, `${facts.datacenter}-server-consul-0.pem`),

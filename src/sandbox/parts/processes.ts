@@ -5,6 +5,7 @@ import { delimiter, join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 // On Windows it finds batch files, such as npm's, and quotes what they get.
 import spawn from 'cross-spawn';
+import { defined } from '../../core/defined';
 import { atEnd, signalGroup } from './cleanup';
 
 /** A program that runs in the background until it is stopped. */
@@ -60,8 +61,7 @@ export function startProcess(
     detached: !isWindows,
     windowsHide: true,
     stdio: ['ignore', 'pipe', 'pipe'],
-    ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
-    ...(options.env === undefined ? {} : { env: options.env }),
+    ...defined({ cwd: options.cwd, env: options.env }),
   }) as ChildProcessByStdio<null, Readable, Readable>;
   let text = '';
   let rest = '';
@@ -117,8 +117,7 @@ export async function run(
     detached: !isWindows,
     windowsHide: true,
     stdio: ['pipe', 'pipe', 'pipe'],
-    ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
-    ...(options.env === undefined ? {} : { env: options.env }),
+    ...defined({ cwd: options.cwd, env: options.env }),
   }) as ChildProcessByStdio<Writable, Readable, Readable>;
   const forget = atEnd({ child });
   let out = '';

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { Inventory } from '../../core/model';
 import type { ConnectedCluster, ItemisedAdapter, RunContext, WholeAdapter } from '../../core/ports';
 import type { Recovery } from '../../core/recovery';
@@ -128,7 +129,7 @@ function withSecrets(
   const { token, httpAuth } = secrets;
   return {
     ...target,
-    ...(token === undefined ? {} : { token, tokenFile: undefined }),
-    ...(httpAuth === undefined ? {} : { auth: httpAuth }),
+    ...(token !== undefined && { token, tokenFile: undefined }),
+    ...defined({ auth: httpAuth }),
   };
 }

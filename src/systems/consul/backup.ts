@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { coreErrors, isClusterBackupError } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../core/ports';
 import { remarkText, snapshotRemarks } from './snapshot/report';
@@ -44,7 +45,7 @@ export async function startBackup(
     const size = Number(reply.headers['content-length']);
     return {
       stream: reply.body,
-      ...(status.version === undefined ? {} : { systemVersion: status.version }),
+      ...defined({ systemVersion: status.version }),
       ...(Number.isSafeInteger(size) && size > 0 ? { size } : {}),
       notes,
       // The core reads the notes once this has returned.

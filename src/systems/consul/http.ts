@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream';
 import type * as z from 'zod';
+import { defined } from '../../core/defined';
 import { isClusterBackupError, type ClusterBackupError } from '../../core/errors';
 import { redact } from '../../core/redact';
 import {
@@ -183,7 +184,7 @@ export class ConsulClient {
       body: Readable.from([body]),
       size: body.length,
       contentType: 'application/json',
-      ...(question.method === undefined ? {} : { method: question.method }),
+      ...defined({ method: question.method }),
     };
     return this.#tell(question, () =>
       this.#http.put({ ...this.#request(path, question), ...sent }),
@@ -272,8 +273,7 @@ export class ConsulClient {
       path,
       query: { dc: this.target.datacenter, ...query },
       signal,
-      ...(accept === undefined ? {} : { accept }),
-      ...(headersTimeout === undefined ? {} : { headersTimeout }),
+      ...defined({ accept, headersTimeout }),
     };
   }
 

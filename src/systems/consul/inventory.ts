@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { ClusterBackupError } from '../../core/errors';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import { consulErrors } from './errors';
@@ -154,10 +155,7 @@ export async function countAll(
 /** @param index last index of the leader's log, where known */
 export function toInventory(counts: Counts, index: number | undefined): Inventory {
   const numbers = Object.entries(counts).map(([name, { count }]) => [name, count]);
-  return {
-    counts: Object.fromEntries(numbers) as Record<string, number>,
-    ...(index === undefined ? {} : { index }),
-  };
+  return { counts: Object.fromEntries(numbers) as Record<string, number>, ...defined({ index }) };
 }
 
 async function countConfigEntries(

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { ClusterStatus, ServerStatus } from '../../core/model';
 import type { ClusterBackupError } from '../../core/errors';
 import { pauseFor } from '../shared/retry';
@@ -82,7 +83,7 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
   const version = leading?.Version ?? (forwarded ? undefined : agent?.Version);
   return {
     ...(version === undefined || version === '' ? {} : { version }),
-    ...(datacenter === undefined ? {} : { datacenter }),
+    ...defined({ datacenter }),
     ...(leader === '' ? {} : { leader }),
     ...judge(leader, health, servers),
     servers,
@@ -90,7 +91,7 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
     warnings: [...warnings],
     healthView,
     serverIds,
-    ...(leading?.LastIndex === undefined ? {} : { index: leading.LastIndex }),
+    ...defined({ index: leading?.LastIndex }),
   };
 }
 

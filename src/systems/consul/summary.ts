@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { ErrorInfo } from '../../core/errors';
 import type {
   FileKind,
@@ -40,7 +41,7 @@ function summaryOf(report: SnapshotReport, { kind, error, manifest }: ReadBackup
       kind.title.charAt(0).toUpperCase() +
       kind.title.slice(1) +
       (manifest === undefined ? '' : ` of ${manifest.cluster}`),
-    ...(identity.time === undefined ? {} : { taken: identity.time }),
+    ...defined({ taken: identity.time }),
     verdict: verdictOn(report, kind, error),
     ...(isSnapshot && error === undefined
       ? {}

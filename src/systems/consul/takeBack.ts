@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import * as z from 'zod';
+import { defined } from '../../core/defined';
 import { pathName } from '../../core/contents/pathName';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ItemSelector, RestoreChoices, ChangeResult } from '../../core/model';
@@ -164,7 +165,7 @@ export class TakeBack {
     const told = {
       ...common,
       ...('value' in thing ? { bytes: thing.value.length } : {}),
-      ...(reason === undefined ? {} : { reason }),
+      ...defined({ reason }),
     };
     if (live.same) return { ...told, action: 'leave' };
     if (live.index === 0) return { ...told, action: 'create' };

@@ -1,4 +1,5 @@
 import type * as z from 'zod';
+import { defined } from '../../core/defined';
 import { isCancellation, isClusterBackupError } from '../../core/errors';
 import { isStatus, JsonApi } from '../shared/jsonApi';
 import type { ApiCommand, ApiErrors } from '../shared/jsonApi';
@@ -84,10 +85,7 @@ export class DcosApi {
     const path = '/dcos-metadata/dcos-version.json';
     const question = { path, purpose: 'report its version', signal, open: true };
     const { version, 'dcos-variant': variant } = await this.#api.get(question, versionSchema);
-    return {
-      ...(version === undefined ? {} : { version }),
-      ...(variant === undefined ? {} : { variant }),
-    };
+    return defined({ version, variant });
   }
 
   /**

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { defined } from '../../core/defined';
 import type { BackupSource, RunContext } from '../../core/ports';
 import { exportText, objectText } from './marathon/tree';
 import type { DcosConnections } from './connections';
@@ -34,14 +35,13 @@ export async function exportGroups(
   const text = exportText(groups, {
     takenAt: context.clock.now().toISOString(),
     address: origin,
-    ...(version === undefined ? {} : { dcosVersion: version }),
-    ...(marathonVersion === undefined ? {} : { marathonVersion }),
+    ...defined({ dcosVersion: version, marathonVersion }),
   });
   const bytes = Buffer.from(text);
   return {
     stream: Readable.from([bytes]),
     size: bytes.length,
-    ...(version === undefined ? {} : { systemVersion: version }),
+    ...defined({ systemVersion: version }),
     notes: [...NOTES],
     phase: 'Exporting',
     origin: { address: origin },

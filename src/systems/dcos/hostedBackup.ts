@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { HostedBackup, HostedPart, HostedRestore, HostedState } from '../../core/model';
 import { fullTime } from './timestamps';
 import type { Further, WireBackup, WireComponent, WireRestore } from './wire';
@@ -46,8 +47,7 @@ export function hostedBackup(backup: WireBackup): HostedBackup {
     ...(components.length === 0 ? {} : { parts: components.map(partOf) }),
     ...(restores.length === 0 ? {} : { restores }),
     restore: restorable(backup),
-    ...(created === undefined ? {} : { created }),
-    ...(error === undefined ? {} : { error }),
+    ...defined({ created, error }),
     facts: facts.filter(([, value]) => value !== ''),
   };
 }
@@ -68,9 +68,9 @@ export function restoresOf({ restores }: WireBackup): HostedRestore[] {
     return {
       state,
       stateText: restore.status || words.join(', ') || 'not reported',
-      ...(at === undefined ? {} : { at }),
+      ...defined({ at }),
       parts: restore.components.map(partOf),
-      ...(error === undefined ? {} : { error }),
+      ...defined({ error }),
     };
   });
 }
@@ -141,7 +141,7 @@ function partOf({ name, status, further }: WireComponent): HostedPart {
     name,
     state,
     stateText: status || 'not reported',
-    ...(error === undefined ? {} : { error: error.slice(name.length + 2) }),
+    ...defined({ error: error?.slice(name.length + 2) }),
   };
 }
 

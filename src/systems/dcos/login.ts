@@ -1,5 +1,6 @@
 import { sign } from 'node:crypto';
 import * as z from 'zod';
+import { defined } from '../../core/defined';
 import { JsonApi } from '../shared/jsonApi';
 import type { ApiErrors } from '../shared/jsonApi';
 import { sharedTokens, TokenKeeper } from '../shared/tokens';
@@ -64,7 +65,7 @@ async function logIn(
       throw dcosErrors.notDcos({ message: `${http.where} responds to the login without a token.` });
     }
     const expires = expiryOf(answer.token);
-    return { value: answer.token, ...(expires === undefined ? {} : { expires }) };
+    return { value: answer.token, ...defined({ expires }) };
   } finally {
     await api.close();
   }
@@ -76,7 +77,7 @@ function loginErrors(login: DcosLogin): ApiErrors {
       ? 'Check the ID of the service account and its key, and the clock of this machine: a login is valid for 5 minutes.'
       : undefined;
   const badLogin: ApiErrors['denied'] = (occurrence) =>
-    dcosErrors.badLogin({ ...occurrence, ...(next === undefined ? {} : { next }) });
+    dcosErrors.badLogin({ ...occurrence, ...defined({ next }) });
   return {
     denied: badLogin,
     refused: badLogin,

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { isCancellation, isClusterBackupError } from '../../core/errors';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type { RunContext } from '../../core/ports';
@@ -30,10 +31,9 @@ export async function readStatus(
         ]
       : [];
   return {
-    ...(release.version === undefined ? {} : { version: release.version }),
-    ...(info?.leader === undefined ? {} : { leader: info.leader }),
+    ...defined({ version: release.version, leader: info?.leader }),
     health: reason === undefined ? 'healthy' : 'degraded',
-    ...(reason === undefined ? {} : { reason }),
+    ...defined({ reason }),
     servers: [],
     warnings: [...open, ...warnings],
   };

@@ -1,6 +1,7 @@
 import { Transform } from 'node:stream';
 import type { Readable } from 'node:stream';
 import type { Dispatcher, Pool } from 'undici';
+import { defined } from '../../core/defined';
 import { throwIfCancelled } from '../../core/errors';
 import { RememberingConnector } from './connector';
 import { connectionError, httpErrors, seconds, stalled } from './httpErrors';
@@ -162,7 +163,7 @@ export class HttpClient {
         method: request.method ?? 'PUT',
         headers: {
           'content-type': request.contentType,
-          ...(size === undefined ? {} : { 'content-length': String(size) }),
+          ...(size !== undefined && { 'content-length': String(size) }),
         },
         body: outgoing,
       });
@@ -256,7 +257,7 @@ export class HttpClient {
     const { origin, socketPath, tls, timeouts } = this.settings;
     const connector = new RememberingConnector(undici, {
       timeout: timeouts.connect,
-      ...(socketPath === undefined ? {} : { socketPath }),
+      ...defined({ socketPath }),
       ...tls,
     });
     const { connect } = connector;

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { ClusterBackupError, coreErrors, isClusterBackupError } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../core/ports';
 import { streamArchive, type SwarmArchiveWriter } from './archive/archiveWriter';
@@ -90,7 +91,7 @@ function streamBackup(
   return {
     stream,
     report,
-    ...(plan.version === undefined ? {} : { systemVersion: plan.version }),
+    ...defined({ systemVersion: plan.version }),
     get size() {
       return plan.size();
     },

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { BackupScope } from '../../core/model';
 import type { RunContext } from '../../core/ports';
 import { unknownDumps } from './dumps/commands';
@@ -135,7 +136,7 @@ export async function planBackup(
       )),
       mode,
       parts: parts.filter((part) => !isUnused(part, more)),
-      ...(chosen.only === undefined ? {} : { only: chosen.only }),
+      ...defined({ only: chosen.only }),
       definitions: countsOf(definitions),
       volumes: groups
         .flatMap((group) => group.volumes)
@@ -145,7 +146,7 @@ export async function planBackup(
         })),
       ...more.manifest,
       left: [...out.flatMap((one) => one.left), ...more.left],
-      ...(raft === undefined ? {} : { raft: raft.manifest }),
+      ...defined({ raft: raft?.manifest }),
       notes: [...notes, ...stackNotes],
     },
     definitions,
@@ -265,7 +266,7 @@ function raftOf({ manager, main }: ReachedEngines, { nodes, definitions }: Clust
     folder: 'raft' as const,
     node: nodeOf(manager, nodes),
     ...(address === undefined || address === '' ? {} : { address }),
-    ...(info.ServerVersion === undefined ? {} : { engineVersion: info.ServerVersion }),
+    ...defined({ engineVersion: info.ServerVersion }),
     taken: 'hot' as const,
     autolock: isAutolocked(definitions),
   };

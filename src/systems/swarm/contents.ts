@@ -204,15 +204,13 @@ function serviceItem(
     id,
     kind: 'service',
     name,
-    ...(status === undefined
-      ? {}
-      : {
-          description: held
-            ? 'scaled to zero by a restore'
-            : isJob
-              ? `job, ${running} running`
-              : `${running} of ${desired} running`,
-        }),
+    ...(status !== undefined && {
+      description: held
+        ? 'scaled to zero by a restore'
+        : isJob
+          ? `job, ${running} running`
+          : `${running} of ${desired} running`,
+    }),
     state: status === undefined ? 'unknown' : held ? 'warning' : isJob ? 'good' : state,
     facts: facts({
       Image: Spec.TaskTemplate?.ContainerSpec?.Image?.replace(/@sha256:.*/, ''),

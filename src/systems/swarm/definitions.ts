@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defined } from '../../core/defined';
 import type { RunContext } from '../../core/ports';
 import { maskSharePasswords } from '../../core/redact';
 import { isNewer, type NodeEngine, type ReachedEngines } from '../shared/docker/cluster/engines';
@@ -258,14 +259,7 @@ function define(
   node?: string,
 ): Definition {
   const stack = stackIn(labels);
-  return {
-    id: definitionId(kind, name, node),
-    kind,
-    name,
-    ...(node === undefined ? {} : { node }),
-    ...(stack === undefined ? {} : { stack }),
-    value,
-  };
+  return { id: definitionId(kind, name, node), kind, name, ...defined({ node, stack }), value };
 }
 
 /** Join tokens let a machine into the swarm; a signing key would let it be anybody. */

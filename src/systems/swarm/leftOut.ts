@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { definitionId, type Definition, type SwarmManifest } from './archive/layout';
 import type { ReachedEngines } from '../shared/docker/cluster/engines';
 import { nodeOf, type ClusterDefinitions } from './definitions';
@@ -18,7 +19,7 @@ export function unread(failed: ReadonlyMap<Definition, Error>): LeftOut {
     left: [...failed].map(([{ name, node }, { message }]) => ({
       kind: 'volume',
       name,
-      ...(node === undefined ? {} : { node }),
+      ...defined({ node }),
       reason: 'notKept',
       message,
     })),
@@ -33,7 +34,7 @@ export function excluded(volumes: readonly Definition[]): LeftOut {
     left: volumes.map(({ name, node }) => ({
       kind: 'volume',
       name,
-      ...(node === undefined ? {} : { node }),
+      ...defined({ node }),
       reason: 'notChosen',
       message,
     })),

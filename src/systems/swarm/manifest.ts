@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { Clock } from '../../core/ports';
 import { VERSION } from '../../core/version';
 import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
@@ -20,7 +21,7 @@ export function volumeEntry(volume: Definition, services: readonly SwarmService[
     name,
     driver: typeof value.Driver === 'string' ? value.Driver : 'local',
     folder: volumeFolder(node, name),
-    ...(stack === undefined ? {} : { stack }),
+    ...defined({ stack }),
     services: usersOf(services, name).map(({ Spec }) => Spec.Name),
   };
 }
@@ -55,8 +56,7 @@ async function engineEntry(
     name: node,
     version: info.ServerVersion ?? 'unknown',
     apiVersion: await engine.apiVersion(signal),
-    ...(info.OSType === undefined ? {} : { os: info.OSType }),
-    ...(info.Architecture === undefined ? {} : { architecture: info.Architecture }),
+    ...defined({ os: info.OSType, architecture: info.Architecture }),
   };
 }
 
@@ -75,7 +75,7 @@ function swarmEntry(all: readonly Definition[]): Pick<SwarmManifest, 'swarm'> {
   return {
     swarm: {
       id: ID,
-      ...(CreatedAt === undefined ? {} : { created: CreatedAt }),
+      ...defined({ created: CreatedAt }),
       nodes: nodes.length,
       managers: nodes.filter(({ value }) => typeof value.ManagerStatus === 'object').length,
       autolock: isAutolocked(all),

@@ -7,6 +7,7 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { pack, type Pack } from 'tar-stream';
 import * as z from 'zod';
+import { defined } from '../../core/defined';
 import { throwIfCancelled } from '../../core/errors';
 import type { BackupSource, RunContext } from '../../core/ports';
 import { VERSION } from '../../core/version';
@@ -183,7 +184,7 @@ export async function coldBackup(
   const raft: SwarmManifest['raft'] = {
     folder: RAFT_FOLDER,
     node: facts.node,
-    ...(facts.address === undefined ? {} : { address: facts.address }),
+    ...defined({ address: facts.address }),
     taken: 'cold',
     autolock: facts.autolock,
   };

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { RunContext } from '../../core/ports';
 import { counted, listText } from '../../text/figures';
 import type { ReachedEngines } from '../shared/docker/cluster/engines';
@@ -142,7 +143,7 @@ export async function writeServiceParts(
 
 function dumpEntry({ id, service, name, load }: DumpCommand) {
   const folder = dumpFolder(service, name);
-  return { id, service, name, folder, ...(load === undefined ? {} : { load }) };
+  return { id, service, name, folder, ...defined({ load }) };
 }
 
 function secretNote(count: number): string[] {

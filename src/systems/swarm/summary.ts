@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { pathName } from '../../core/contents/pathName';
 import { lacksText } from '../../core/model';
 import type {
@@ -70,8 +71,7 @@ export class SwarmSummaryReader extends SwarmChecker implements SummaryReader {
   get findings(): ArchiveFindings {
     const { manifest, summary, stacks } = this;
     return {
-      ...(manifest === undefined ? {} : { manifest }),
-      ...(summary === undefined ? {} : { summary }),
+      ...defined({ manifest, summary }),
       definitions: listDefinitions(this.definitions),
       stacks,
       contents: this.contents.map((content) => placed(content, manifest)),
@@ -100,11 +100,7 @@ function placed(
     return { ...content, node: manifest?.raft?.node ?? '', name: 'raft', services: [] };
   }
   const { id, node, name, driver, stack, services, stopped } = volume;
-  return {
-    ...{ ...content, id, node, name, driver, services },
-    ...(stack === undefined ? {} : { stack }),
-    ...(stopped === undefined ? {} : { stopped }),
-  };
+  return { ...{ ...content, id, node, name, driver, services }, ...defined({ stack, stopped }) };
 }
 
 /** What a table calls it. */
@@ -125,7 +121,7 @@ export function summaryOf(found: ArchiveFindings, files: number, { error }: Read
   const isWhole = error === undefined && manifest !== undefined;
   return {
     title: `Docker Swarm backup${manifest === undefined ? '' : ` of ${manifest.cluster}`}`,
-    ...(manifest === undefined ? {} : { taken: manifest.created }),
+    ...defined({ taken: manifest?.created }),
     verdict: verdictOn(found, files, error),
     ...(isWhole ? {} : { unfit: 'Only an intact backup can be restored.' }),
     opens: manifest !== undefined,
@@ -310,7 +306,7 @@ function servicesTable(definitions: readonly ListedDefinition[]): SummaryTable {
       if (service === undefined) return [];
       const uses = usesOf(service);
       const cells: SummaryCell[] = [
-        { text: name, ...(stack === undefined ? {} : { lines: [`stack ${stack}`] }) },
+        { text: name, ...(stack !== undefined && { lines: [`stack ${stack}`] }) },
         { text: service.image, code: true },
         { text: runsText(service), value: service.replicas ?? -1 },
         { text: '', value: uses.length, lines: uses },

@@ -180,14 +180,12 @@ export class UcpApi {
       words: errorWords,
       who: login === undefined ? 'the client certificate' : `"${login.user}"`,
       secrets: login === undefined ? [] : [login.password],
-      ...(login === undefined
-        ? {}
-        : {
-            login: {
-              tokens: new TokenKeeper(() => logIn(http, login), 0),
-              header: (token: string) => ({ authorization: `Bearer ${token}` }),
-            },
-          }),
+      ...(login !== undefined && {
+        login: {
+          tokens: new TokenKeeper(() => logIn(http, login), 0),
+          header: (token: string) => ({ authorization: `Bearer ${token}` }),
+        },
+      }),
     });
   }
 

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { coreErrors, isCancellation } from '../../core/errors';
 import type { PlanLine } from '../../core/plan';
 import type { BackupRequest, BackupSource, RunContext, SnapshotReport } from '../../core/ports';
@@ -149,7 +150,7 @@ export async function startBackup(
     systemVersion: version.text,
     notes,
     origin: originOf(version, on, found),
-    ...(passphrase === undefined ? {} : { sealed: true }),
+    ...(passphrase !== undefined && { sealed: true }),
     judge: (report) => void notes.push(...remarksOn(version, report)),
   };
 }
@@ -196,8 +197,7 @@ function originOf(
   return {
     node: name,
     image: version.image,
-    ...(engine.info.ServerVersion === undefined ? {} : { engine: engine.info.ServerVersion }),
-    ...(instance === undefined ? {} : { instance }),
+    ...defined({ engine: engine.info.ServerVersion, instance }),
     ...(address === undefined || address === '' ? {} : { address }),
   };
 }

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { ContentsGroup, ContentsItem } from '../../core/model';
 import type { RunContext } from '../../core/ports';
 import type { UcpConnections } from './connections';
@@ -24,7 +25,7 @@ export async function readContents(
       id: 'managers',
       title: 'Managers',
       items: found.managers.map((one) => managerItem(one, one.name === picked)),
-      ...(warning === undefined ? {} : { warning }),
+      ...defined({ warning }),
     },
   ];
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defined } from '../../core/defined';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import type { SetupQuestion, SystemDefinition } from '../../core/ports';
 import {
@@ -200,5 +201,5 @@ export const ucp: SystemDefinition = {
 function companionFields(connection: unknown): Record<string, unknown> {
   const { engines, ...rest } = ucpConnectionSchema.parse(connection);
   const main = Object.entries(rest).filter(([field]) => field in engineFields);
-  return { ...Object.fromEntries(main), ...(engines === undefined ? {} : { engines }) };
+  return { ...Object.fromEntries(main), ...defined({ engines }) };
 }

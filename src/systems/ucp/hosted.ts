@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { isCancellation } from '../../core/errors';
 import type { BackupSource, HostedBackups, RunContext } from '../../core/ports';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
@@ -46,7 +47,7 @@ export async function fetchHosted(
   const source = await read(ucp, manager, place, where, context);
   return {
     ...source,
-    ...(version === undefined ? {} : { systemVersion: version }),
+    ...defined({ systemVersion: version }),
     phase: `Downloading from ${manager.node}`,
     notes: notesOf(backup, where, version),
     origin: originOf(backup, manager, imageOf(version, ucp)),

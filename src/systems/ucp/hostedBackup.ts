@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { defined } from '../../core/defined';
 import { coreErrors, isClusterBackupError } from '../../core/errors';
 import type { HostedBackup } from '../../core/model';
 import type { RunContext } from '../../core/ports';
@@ -27,9 +28,7 @@ export function hostedBackup(backup: ApiBackup, fetch: true | string): HostedBac
     name: fileName === '' ? backup.id : fileName,
     state: stateOf(backup),
     stateText: backup.state === '' ? 'not reported' : backup.state,
-    ...(backup.created === undefined ? {} : { created: backup.created }),
-    ...(backup.completed === undefined ? {} : { finished: backup.completed }),
-    ...(encrypted === undefined ? {} : { encrypted }),
+    ...defined({ created: backup.created, finished: backup.completed, encrypted }),
     ...(where === '' ? {} : { where }),
     ...(shortError === '' ? {} : { error: shortError }),
     fetch,

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defined } from '../../core/defined';
 import type { RunContext } from '../../core/ports';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { UCP_VOLUMES } from './archive/layout';
@@ -108,7 +109,7 @@ export async function lookInstalled(
   });
   const controller = own.find(({ name }) => name === CONTROLLER);
   return {
-    ...(controller?.version === undefined ? {} : { version: controller.version }),
+    ...defined({ version: controller?.version }),
     containers: own.map(({ name }) => name),
     volumes: (volumes.Volumes ?? [])
       .map(({ Name }) => Name)
@@ -120,7 +121,7 @@ export async function lookInstalled(
 export function joinInstalled(all: readonly Installed[]): Installed {
   const version = all.find((one) => one.version !== undefined)?.version;
   return {
-    ...(version === undefined ? {} : { version }),
+    ...defined({ version }),
     containers: [...new Set(all.flatMap(({ containers }) => containers))],
     volumes: [...new Set(all.flatMap(({ volumes }) => volumes))],
   };

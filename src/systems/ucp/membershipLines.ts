@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { PlanLine, PlanQuestion } from '../../core/plan';
 import { isAtLeast } from './productImages';
 import { hostAddress, isHostAddress, type RestoreFacts, type SwarmManager } from './restoreFacts';
@@ -74,7 +75,7 @@ function newSwarm(facts: RestoreFacts): PlanLine[] {
     {
       answer: 'hostAddress',
       title: `Address at which other nodes can reach ${node}`,
-      ...(proposed === undefined ? {} : { value: proposed }),
+      ...defined({ value: proposed }),
       action: 'Create a swarm here',
     },
     ...(hasOptions(facts) ? SWARM_OPTIONS : []),

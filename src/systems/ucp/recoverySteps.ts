@@ -163,7 +163,7 @@ function versionQuestion(seen: ProductSeen | undefined): { questions?: RecoveryQ
       {
         field: 'version',
         title: 'Version that was installed',
-        ...(newest === undefined ? {} : { value: newest, options }),
+        ...(newest !== undefined && { value: newest, options }),
       },
     ],
   };

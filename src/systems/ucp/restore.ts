@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { defined } from '../../core/defined';
 import { coreErrors, isClusterBackupError } from '../../core/errors';
 import type { RunContext, WholePlan, WholeRequest } from '../../core/ports';
 import { counted } from '../../text/figures';
@@ -44,7 +45,7 @@ export async function planUcpRestore(
   const why = noSafetyBackup(facts);
   return {
     items: planLines(facts),
-    ...(why === undefined ? {} : { noSafetyBackup: why }),
+    ...defined({ noSafetyBackup: why }),
     ...(isUninstallChosen(facts) ? { removesFirst: true } : {}),
   };
 }

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { PlanLine, PlanQuestion } from '../../core/plan';
 import { productName } from './archive/layout';
 import { compareVersions, isAtLeast, versionParts } from './productImages';
@@ -117,7 +118,7 @@ function versionQuestion({ images, answers }: Facts): PlanQuestion {
   return {
     answer: 'version',
     title: 'Version that made the backup',
-    ...(only === undefined ? {} : { value: only }),
+    ...defined({ value: only }),
     ...(versions.length === 0
       ? {}
       : { options: versions.map((version) => ({ value: version, label: version })) }),
@@ -143,7 +144,7 @@ function imageQuestion({ images, answers }: Facts, used?: ProductImage): PlanQue
     {
       answer: 'image',
       title: 'Image for the restore',
-      ...(value === undefined ? {} : { value }),
+      ...defined({ value }),
       options: images.map(({ reference }) => ({ value: reference, label: reference })),
     },
   ];

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defined } from '../../core/defined';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type { RunContext } from '../../core/ports';
 import { swarmHealth } from '../shared/docker/cluster/nodes';
@@ -33,7 +34,7 @@ export async function readStatus(
   const voters = new Set(nodes?.filter((n) => n.ManagerStatus !== undefined).map(({ ID }) => ID));
   const lame = new Set(managers.filter((one) => isLame(one)).map(({ name }) => name));
   return {
-    ...(version === undefined ? {} : { version }),
+    ...defined({ version }),
     ...swarm,
     ...(isHealthy
       ? {}

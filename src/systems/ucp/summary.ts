@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { ErrorInfo } from '../../core/errors';
 import type {
   ReadBackup,
@@ -54,11 +55,11 @@ export function summaryOf(found: UcpFindings, { manifest, error, now }: ReadBack
     : `Backup of ${product ?? 'UCP or MKE'}`;
   return {
     title: manifest === undefined ? what : `${what}, cluster ${manifest.cluster}`,
-    ...(taken === undefined ? {} : { taken }),
+    ...defined({ taken }),
     verdict: verdictOn(found, error),
-    ...(error === undefined
-      ? {}
-      : { unfit: 'Only an intact backup that meets the vendor’s rule can be restored.' }),
+    ...(error !== undefined && {
+      unfit: 'Only an intact backup that meets the vendor’s rule can be restored.',
+    }),
     opens: volumes.length > 0,
     notices: noticesOf(found, manifest?.notes ?? []),
     figures: figuresOf([

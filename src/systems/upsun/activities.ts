@@ -165,9 +165,11 @@ class Followed {
         : (this.#lines.at(-1) ?? `${sentence(this.what)} is ${WORDS[state] ?? state}`);
     this.context.progress({
       phase,
-      ...(percent === undefined
-        ? {}
-        : { done: Math.min(100, Math.max(0, percent)), total: 100, unit: 'percent' }),
+      ...(percent !== undefined && {
+        done: Math.min(100, Math.max(0, percent)),
+        total: 100,
+        unit: 'percent',
+      }),
     });
   }
 

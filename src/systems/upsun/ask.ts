@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { coreErrors, isCancellation, isClusterBackupError } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
 import { pauseFor } from '../shared/retry';
@@ -104,11 +105,7 @@ async function found(
 
 function newest(api: UpsunApi, deed: Deed, signal: AbortSignal): Promise<UpsunActivity[]> {
   const { environment, type } = deed;
-  const filter = {
-    types: [type],
-    count: KNOWN,
-    ...(environment === undefined ? {} : { environment }),
-  };
+  const filter = { types: [type], count: KNOWN, ...defined({ environment }) };
   return api.activities(filter, signal);
 }
 

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { HostedBackup } from '../../core/model';
 import { atText } from './times';
 import type { Environment, UpsunActivity, UpsunBackup } from './wire';
@@ -44,11 +45,9 @@ export function backupRow(
     group: of.id,
     state: isRestoring ? 'restoring' : stateOf(backup),
     stateText: isRestoring ? running.state : (backup.status ?? 'not reported'),
-    ...(backup.automated === undefined ? {} : { automated: backup.automated }),
-    ...(mode === undefined ? {} : { mode }),
-    ...(backup.expires_at === undefined ? {} : { expires: backup.expires_at }),
+    ...defined({ automated: backup.automated, mode, expires: backup.expires_at }),
     restore: isRestoring ? 'It is being restored.' : can,
-    ...(backup.created_at === undefined ? {} : { created: backup.created_at }),
+    ...defined({ created: backup.created_at }),
     facts: facts(backup, of),
   };
 }
@@ -114,11 +113,11 @@ export function runningRow(activity: UpsunActivity): HostedBackup {
   return {
     id: payload?.backup_name ?? id,
     name: payload?.backup_name ?? 'Backup under way',
-    ...(group === undefined ? {} : { group }),
+    ...defined({ group }),
     state: 'inProgress',
     stateText: state,
     restore: 'It is not finished.',
-    ...(began === undefined ? {} : { created: began }),
+    ...defined({ created: began }),
     facts: [
       ['Activity', id],
       ...(activity.text === undefined ? [] : [['What', activity.text] as [string, string]]),

@@ -1,4 +1,5 @@
 import type * as z from 'zod';
+import { defined } from '../../core/defined';
 import type { RunContext, SetupOption } from '../../core/ports';
 import { httpErrors } from '../shared/httpErrors';
 import type { UpsunApi } from './api';
@@ -88,7 +89,7 @@ async function organisations(api: ListApi, signal: AbortSignal): Promise<SetupOp
   return items.map(({ id, label, name }) => ({
     value: id,
     label: label ?? name ?? id,
-    ...(name === undefined ? {} : { description: name }),
+    ...defined({ description: name }),
   }));
 }
 

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { PlanLine } from '../../core/plan';
 import { displacedByAnother } from '../../core/retention/limits';
 import type { Displaced } from '../../core/retention/limits';
@@ -63,11 +64,7 @@ export function forecast(
   }
   if (manualCount !== undefined) return { kind: 'fits', manual, limit: manualCount };
   const [oldest] = displacedByAnother(byHand, { manualCount: manual });
-  return {
-    kind: 'unknown',
-    manual,
-    ...(oldest === undefined ? {} : { oldest: oldest.backup.backup }),
-  };
+  return { kind: 'unknown', manual, ...defined({ oldest: oldest?.backup.backup }) };
 }
 
 /** Backups that go for a further one, oldest first; also where it is only possible. */

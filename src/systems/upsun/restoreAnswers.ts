@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { PlanLine, PlanQuestion } from '../../core/plan';
 import { described, isActive } from './environments';
 import { YES_NO } from './lines';
@@ -90,7 +91,7 @@ export function targetLines(
     questions.push({
       answer: 'name',
       title: 'Name of the new environment',
-      ...(name === undefined ? {} : { value: name }),
+      ...defined({ value: name }),
     });
   }
   if (existing === undefined && (id !== undefined || answers['target'] === NEW)) {
@@ -98,7 +99,7 @@ export function targetLines(
     questions.push({
       answer: 'branchFrom',
       title: 'Parent environment',
-      ...(branchFrom === undefined ? {} : { value: branchFrom }),
+      ...defined({ value: branchFrom }),
       options: all.filter(isActive).map((each) => ({ value: each.id, label: each.id })),
     });
   }

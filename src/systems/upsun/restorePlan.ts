@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { PlanLine } from '../../core/plan';
 import type { HostedRestoreLines, HostedRestoreRequest, RunContext } from '../../core/ports';
 import type { UpsunApi } from './api';
@@ -63,8 +64,8 @@ export async function planUpsunRestore(
       ...remoteLines(target, all),
       ...(isMade ? safety.items : []),
     ],
-    ...(target.id === undefined ? {} : { safety: { mode: CONSISTENT, on: target.id } }),
-    ...(safety.why === undefined ? {} : { noSafetyBackup: safety.why }),
+    ...(target.id !== undefined && { safety: { mode: CONSISTENT, on: target.id } }),
+    ...defined({ noSafetyBackup: safety.why }),
   };
 }
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defined } from '../../core/defined';
 import { maybe } from './wire';
 import type { RetentionPolicy, RetentionChange } from '../../core/retention/settings';
 
@@ -52,7 +53,7 @@ export function policyOf(
   return {
     policy: {
       schedules,
-      ...(manualCount === undefined ? {} : { manualCount }),
+      ...defined({ manualCount }),
       // What 0 means is not said; it is told of projects that have backups.
       ...(maxBackups ? { maxBackups } : {}),
     },
@@ -77,10 +78,10 @@ export function changed(
     ...settings,
     [kind]: {
       ...before,
-      ...(max === undefined ? {} : { max_backups: max }),
+      ...defined({ max_backups: max }),
       default_config: {
         ...config,
-        ...(manual === undefined ? {} : { manual_count: manual }),
+        ...defined({ manual_count: manual }),
         schedule: schedules.map(({ interval, count }) => ({ interval, count })),
       },
     } as NonNullable<DataRetention>[string],

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type { RunContext } from '../../core/ports';
 import type { UpsunConnections } from './connection';
@@ -18,10 +19,9 @@ export async function upsunStatus(
   const { shown, missing } = shownOf(all, upsun.connection.environments);
   const reason = unwell(project);
   return {
-    ...(project.title === undefined ? {} : { title: project.title }),
-    ...(project.region === undefined ? {} : { datacenter: project.region }),
+    ...defined({ title: project.title, datacenter: project.region }),
     health: reason === undefined ? 'healthy' : 'degraded',
-    ...(reason === undefined ? {} : { reason }),
+    ...defined({ reason }),
     servers: [],
     warnings: [
       ...missing.map(

@@ -83,7 +83,7 @@ function read(answer: string, asked: number, where: string): Token {
   const { access_token: token, expires_in: seconds } = parsed.data;
   return {
     value: token,
-    ...(seconds === undefined ? {} : { expires: asked + seconds * 1000 }),
+    ...(seconds !== undefined && { expires: asked + seconds * 1000 }),
   };
 }
 

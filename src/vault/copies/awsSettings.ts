@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { getHomeDir, loadSharedConfigFiles } from '@smithy/core/config';
+import { defined } from '../../core/defined';
 import type { CopyAddress } from '../../core/copyAddress';
 import { FileLimitError, readSmallFile } from '../smallFile';
 import { connectionTo } from './awsConnection';
@@ -70,8 +71,7 @@ export async function readAwsSettings(options: Options): Promise<AwsSettings> {
     hasSha256: checksums.toLowerCase() === 'when_supported',
     client: {
       ...(endpoint === undefined ? { followRegionRedirects: true } : { endpoint }),
-      ...(region === undefined ? {} : { region }),
-      ...(options.profile === undefined ? {} : { profile: options.profile }),
+      ...defined({ region, profile: options.profile }),
       credentials: credentials(options.profile, env),
       forcePathStyle: isPathStyle,
       // All of them are read above.
@@ -130,13 +130,9 @@ function credentials(profile: string | undefined, env: NodeJS.ProcessEnv) {
   const secretAccessKey = env['AWS_SECRET_ACCESS_KEY'];
   const sessionToken = env['AWS_SESSION_TOKEN'];
   if (profile === undefined && accessKeyId !== undefined && secretAccessKey !== undefined) {
-    return {
-      accessKeyId,
-      secretAccessKey,
-      ...(sessionToken === undefined ? {} : { sessionToken }),
-    };
+    return { accessKeyId, secretAccessKey, ...defined({ sessionToken }) };
   }
-  const init = { ignoreCache: true, logger: SILENT, ...(profile === undefined ? {} : { profile }) };
+  const init = { ignoreCache: true, logger: SILENT, ...defined({ profile }) };
   // Not once for all: each call reads the files again.
   return (asked?: Record<string, unknown>) => defaultProvider(init)(asked);
 }

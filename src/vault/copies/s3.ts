@@ -8,6 +8,7 @@ import {
   PutObjectCommand,
   S3Client,
 } from '@aws-sdk/client-s3';
+import { defined } from '../../core/defined';
 import type { CopyAddress } from '../../core/copyAddress';
 import { throwIfCancelled } from '../../core/errors';
 import type { CopyStore } from '../../core/ports';
@@ -58,15 +59,15 @@ export async function openBucket(
   const where = `s3://${[bucket, prefix].filter((part) => part !== '').join('/')}`;
   const keyOf = (name: string): string => (prefix === '' ? name : `${prefix}/${name}`);
   const encrypted = {
-    ...(options.encryption === undefined
-      ? {}
-      : { ServerSideEncryption: options.encryption as 'AES256' | 'aws:kms' }),
-    ...(options['kms-key'] === undefined ? {} : { SSEKMSKeyId: options['kms-key'] }),
+    ...(options.encryption !== undefined && {
+      ServerSideEncryption: options.encryption as 'AES256' | 'aws:kms',
+    }),
+    ...defined({ SSEKMSKeyId: options['kms-key'] }),
   };
   const storageClass = options['storage-class'];
   const stored = {
     ...encrypted,
-    ...(storageClass === undefined ? {} : { StorageClass: storageClass as 'STANDARD_IA' }),
+    ...(storageClass !== undefined && { StorageClass: storageClass as 'STANDARD_IA' }),
   };
   const renew = () => client.config.credentials({ forceRefresh: true });
   const requests = new Requests(where, proxy, longest, renew);

@@ -9,6 +9,7 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import type { CompletedPart, MultipartUpload, Part, S3Client } from '@aws-sdk/client-s3';
+import { defined } from '../../core/defined';
 import type { LocalFile, RunContext } from '../../core/ports';
 import { copyErrors } from './errors';
 import { pieces } from './reading';
@@ -171,7 +172,7 @@ export class Upload {
     const ChecksumAlgorithm = this.checksums.algorithm;
     const created = new CreateMultipartUploadCommand({
       ...{ ...this.stored, ...this.target },
-      ...(ChecksumAlgorithm === undefined ? {} : { ChecksumAlgorithm }),
+      ...defined({ ChecksumAlgorithm }),
     });
     const { UploadId } = await this.requests.ask('s3:PutObject', signal, (options) =>
       this.client.send(created, options),

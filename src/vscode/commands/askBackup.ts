@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { ResolvedCluster } from '../../app/resolvedCluster';
 import {
   announces,
@@ -72,8 +73,8 @@ export async function askBackup(
   let resolved: ResolvedCluster | undefined;
   const cluster = async () => (resolved ??= await store.resolve(entry, secrets.asking));
   const scope = (): BackupScope => ({
-    ...(only === undefined ? {} : { only }),
-    ...(chosen.parts === undefined ? {} : { parts: [...chosen.parts] }),
+    ...defined({ only }),
+    ...(chosen.parts !== undefined && { parts: [...chosen.parts] }),
   });
   const ask = async (): Promise<BackupPlan> => {
     if (!announces(capabilities, chosen.mode)) return { items: [] };
@@ -174,7 +175,7 @@ async function askOpen(
     );
   }
   const { title: message, detail } = line;
-  const decision = { message, ...(detail === undefined ? {} : { detail }), buttons: [action] };
+  const decision = { message, ...defined({ detail }), buttons: [action] };
   return (await ui.decide(decision)) === undefined ? undefined : first.value;
 }
 

@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { defined } from '../../core/defined';
 import { systems } from '../../systems/registry';
 import { CLUSTER_NAME_PATTERN } from '../../core/model';
 import { isInside } from '../../core/paths';
@@ -98,7 +99,7 @@ export class ClusterQuestions {
       title: TITLE,
       step: this.#history.length,
       canGoBack: this.#history.length > 1,
-      ...(reached === undefined ? {} : { note: reached.text }),
+      ...defined({ note: reached?.text }),
     };
     if (system === undefined) return this.#askSystem(draft);
     const open = pending(system.setup ?? [], draft.answers);

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { SetupOption, SetupQuestion } from '../../core/ports';
 import type { PickItem } from '../pickRows';
@@ -77,8 +78,7 @@ async function offer(
   const picks = options.map(({ label, value, description, detail }): ListPick => ({
     label,
     value,
-    ...(description === undefined ? {} : { description }),
-    ...(detail === undefined ? {} : { detail }),
+    ...defined({ description, detail }),
   }));
   if (many !== true) return single(ui, step, [...picks, ...leave, TYPE], prompt);
   const picked = await ui.pickManyStep(step, picks, prompt);

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { PlanQuestion } from '../../core/plan';
 import { readSmallFile, whyUnreadable } from '../../vault/smallFile';
 import type { Services } from '../services';
@@ -15,7 +16,7 @@ export async function askQuestion(
   }
   const picks = options.map(({ label, detail, value: id }) => ({
     label,
-    ...(detail === undefined ? {} : { detail }),
+    ...defined({ detail }),
     id,
   }));
   if (many) {

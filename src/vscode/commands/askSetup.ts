@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defined } from '../../core/defined';
 import type { SetupOption, SetupQuestion, SystemDefinition } from '../../core/ports';
 import { BACK } from '../ui';
 import type { Step, Ui } from '../ui';
@@ -71,7 +72,7 @@ export async function askSetup(
     const key = choiceKey(question);
     const items = question.options.map((option) => ({
       label: option.label,
-      ...(option.detail === undefined ? {} : { detail: option.detail }),
+      ...defined({ detail: option.detail }),
       option,
     }));
     const picked = await ui.pickStep({ ...here, chosen: said.get(key) }, items, question.prompt);

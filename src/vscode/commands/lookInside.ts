@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
+import { defined } from '../../core/defined';
 import type { SourceRef } from '../../app/parts';
 import { layOut } from '../../core/contents/layOut';
 import type { Difference } from '../../core/contents/compare';
@@ -316,7 +317,7 @@ async function showHistory(
       return openText(`${path} (does not exist)`, { of: 'nothing' }, '');
     const { text, form } = layOut(Buffer.from(one.content.bytes));
     const file = backups.find(({ manifest }) => manifest.id === one.id)?.path;
-    const query = { of: 'thing', path, form, ...(file === undefined ? {} : { file }) } as const;
+    const query = { of: 'thing', path, form, ...defined({ file }) } as const;
     return openText(`${path} (${momentText(one.created, new Date())})`, query, text);
   };
   await vscode.commands.executeCommand(
@@ -345,11 +346,7 @@ async function read({ client }: Services, inside: Inside, path: string, secrets?
       client.call('contentsRead', { session, ...query }),
     );
     const { form, text } = layOut(Buffer.from(bytes));
-    const of = {
-      ...({ of: 'thing', path, form } as const),
-      ...(file === undefined ? {} : { file }),
-      ...(secrets === undefined ? {} : { secrets }),
-    };
+    const of = { ...({ of: 'thing', path, form } as const), ...defined({ file, secrets }) };
     const title = `${path} (${name}${secrets === true ? ', with secrets' : ''})`;
     // Of one name on both sides: else a comparison tells of a file that was renamed.
     const isMasked = masked === true;

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { canChoose } from '../../app/messages/planMessages';
 import type { SourceRef } from '../../app/parts';
 import type { ResolvedCluster } from '../../app/resolvedCluster';
@@ -148,7 +149,7 @@ async function carryOut(
     const result = await runOperation(services, `Restore ${plan.cluster}`, 'restore', params);
     const message = outcomeText(result, plan, spanText((performance.now() - start) / 1000));
     const { changes } = result;
-    page.tell({ kind: 'done', message, ...(changes === undefined ? {} : { changes }) });
+    page.tell({ kind: 'done', message, ...defined({ changes }) });
     void services.ui.info(message);
     return 'over';
   } catch (error) {
@@ -156,7 +157,7 @@ async function carryOut(
     const { next, category, changes } = info;
     const message = `${info.message} ${next}`;
     const kind = category === 'cancelled' ? 'cancelled' : 'failed';
-    page.tell({ kind, message, ...(changes === undefined ? {} : { changes }) });
+    page.tell({ kind, message, ...defined({ changes }) });
     if (!canChoose(plan)) throw error;
     if (kind === 'failed') void tellError(services, commands.restoreBackup, info);
     // Cancelled here, the platform may go on: that has to be known also where the page was closed.

@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { defined } from '../../core/defined';
 import { lacksText } from '../../core/model';
 import type { Backup, HostedBackup, MadeBackup } from '../../core/model';
 import { isHostedMode } from '../../core/policy/hosted';
@@ -40,8 +41,7 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
     cluster,
     mode,
     label,
-    ...(on === undefined ? {} : { on }),
-    ...(answers === undefined ? {} : { answers }),
+    ...defined({ on, answers }),
     ...(Object.keys(scope).length === 0 ? {} : { scope }),
   };
   if (!(await approve(services, cluster, scope))) return;

@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
+import { defined } from '../../core/defined';
 import type {
   ContentsRows,
   FileAction,
@@ -101,7 +102,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
       );
       if (this.#reading !== reading) return;
       this.#decryption = secrets;
-      const shown = { ...opened, ...(error === undefined ? {} : { error: shownError(error) }) };
+      const shown = { ...opened, ...(error !== undefined && { error: shownError(error) }) };
       this.#set({ kind: 'shown', shown });
     } catch (error) {
       if (this.#reading === reading) this.#set(this.#failure(error, secrets));
@@ -192,7 +193,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
       files: bytes,
     } = await this.ask((session) => client.call('contentsFind', { session, ...query }, { signal }));
     if (next !== undefined) return { entries: found, next };
-    return { entries: found, ...(bytes === undefined ? {} : { files: bytes }) };
+    return { entries: found, ...defined({ files: bytes }) };
   }
 
   /**
@@ -290,7 +291,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
   #tell(change: { file?: FileNotice['file']; busy?: FileAction | undefined }): void {
     const { file, busy } = { ...this.#notice, ...change };
     if (file === this.#notice.file && busy === this.#notice.busy) return;
-    this.#notice = { file, ...(busy === undefined ? {} : { busy }) };
+    this.#notice = { file, ...defined({ busy }) };
     if (!this.#isDisposed) this.#told.fire({ type: 'notice', notice: this.#notice });
   }
 

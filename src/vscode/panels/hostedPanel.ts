@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { defined } from '../../core/defined';
 import type { HostedBackup } from '../../core/model';
 import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
@@ -95,8 +96,7 @@ class HostedPanel {
       cluster: config.name,
       system: definition.title,
       place: hosted?.title ?? '',
-      ...(hosted?.group === undefined ? {} : { group: hosted.group }),
-      ...(hosted?.covers === undefined ? {} : { covers: hosted.covers }),
+      ...defined({ group: hosted?.group, covers: hosted?.covers }),
       backup: this.#backup,
       // Where some could not be asked, it may be among them.
       gone: backups !== undefined && error === undefined && warnings.length === 0 && !found,

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { toErrorInfo } from '../../core/errors';
 import type { RestoreChoices } from '../../core/model';
 import type { AnyPlan } from '../../core/plan';
@@ -72,15 +73,13 @@ export class PlanSession {
     return {
       plan,
       system: this.options.system ?? plan.system,
-      ...(covers === undefined ? {} : { covers }),
-      ...(answers === undefined ? {} : { answers }),
+      ...defined({ covers, answers }),
       dryRun,
       series,
       edit: this.#edit,
       ...this.#wish,
       state: this.#state,
-      ...(this.#error === undefined ? {} : { error: this.#error }),
-      ...(this.#outcome === undefined ? {} : { outcome: this.#outcome }),
+      ...defined({ error: this.#error, outcome: this.#outcome }),
     };
   }
 

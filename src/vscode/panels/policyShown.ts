@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { Hook } from '../../core/config/policy';
 import { readPolicy } from '../../core/config/policyText';
 import type { SaidBy } from '../../core/config/policyText';
@@ -51,15 +52,15 @@ export async function readShown(
     }));
   return {
     at: new Date().toISOString(),
-    ...(own === undefined ? {} : { own: editedFields(own) }),
-    ...(inherited === undefined ? {} : { inherited: editedFields(inherited) }),
+    ...(own !== undefined && { own: editedFields(own) }),
+    ...(inherited !== undefined && { inherited: editedFields(inherited) }),
     vault: { text: config.vault, saidBy: vault },
     encryption: { text: encryptionText(config), saidBy: encryption },
     hooks: { before: hooks('before'), after: hooks('after'), notices: hooks('notices') },
-    runs: { here: runSchedules(), ...(last === undefined ? {} : { last }) },
+    runs: { here: runSchedules(), ...defined({ last }) },
     // What stays on a platform is not copied.
     ...(prunesOnPlatform(entry) ? {} : { copies: config.policy?.copies ?? [] }),
-    ...(backups === undefined ? {} : { backups }),
+    ...defined({ backups }),
   };
 }
 
@@ -96,7 +97,7 @@ async function backupsOf(
   if (entry.vaultError !== undefined) return undefined;
   return entry.backups.map((backup) => {
     const { label } = backup.manifest;
-    return { ...policyBackup(backup), ...(label === undefined ? {} : { label }) };
+    return { ...policyBackup(backup), ...defined({ label }) };
   });
 }
 

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { FilesLeft } from '../../core/contents/searchFiles';
 import type { ContentsRow, ContentsRows, RowsQuery } from '../../app/messages/fileMessages';
 import type { ContentsSort } from '../../core/ports';
@@ -54,8 +55,8 @@ export class ContentsTree {
       folder: path,
       text: parent === undefined ? text : '',
       sort,
-      ...(next === undefined ? {} : { from: next }),
-      ...(files === undefined ? {} : { files: true }),
+      ...defined({ from: next }),
+      ...(files !== undefined && { files: true }),
     };
   }
 

@@ -40,9 +40,9 @@ export function head(
       title: unfit,
     }),
     verify: action('verify', 'Verify Again', 'verified'),
-    ...(json === undefined
-      ? {}
-      : { copyJson: action('copyJson', 'Copy as JSON', 'json', { title: json }) }),
+    ...(json !== undefined && {
+      copyJson: action('copyJson', 'Copy as JSON', 'json', { title: json }),
+    }),
   };
   const element = h(
     'header',

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { isHosted } from '../../core/plan';
 import type { AnyPlan, PlannedChange, RestoreComparison } from '../../core/plan';
 import { countActions, destructiveChanges } from '../../core/restoreChoices';
@@ -137,7 +138,7 @@ const OUTCOMES: Readonly<Record<PlanOutcome['kind'], Told>> = {
 
 /** How it went, with the caller's own words where there are any. */
 export function outcome({ kind, message }: PlanOutcome): Told {
-  return { ...OUTCOMES[kind], ...(message === undefined ? {} : { text: message }) };
+  return { ...OUTCOMES[kind], ...defined({ text: message }) };
 }
 
 const NAMES: Readonly<Record<string, string>> = {

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { EDITED_FIELDS } from '../../core/config/edit';
 import type { EditedField } from '../../core/config/edit';
 import type { EditedPolicy } from '../../core/config/policyText';
@@ -38,7 +39,7 @@ export type Problems = Readonly<Record<string, string>>;
 export function draftOf(own: EditedPolicy | undefined): Draft {
   const lines = Object.fromEntries(LINES.map((line) => [line, valueOf(own, line)]));
   return {
-    ...(own?.schedules === undefined ? {} : { rows: rowsOf(own.schedules, 'vault') }),
+    ...(own?.schedules !== undefined && { rows: rowsOf(own.schedules, 'vault') }),
     lines: lines as Record<Line, string>,
   };
 }
@@ -113,14 +114,7 @@ function problemsTogether(draft: Draft, inherited: EditedPolicy | undefined) {
     manualCount,
     maxBackups,
   } = effectivePolicy({ inherited, own: figures(draft) }) ?? {};
-  return policyProblems(
-    {
-      schedules,
-      ...(manualCount === undefined ? {} : { manualCount }),
-      ...(maxBackups === undefined ? {} : { maxBackups }),
-    },
-    'vault',
-  );
+  return policyProblems({ schedules, ...defined({ manualCount, maxBackups }) }, 'vault');
 }
 
 const NUMBER = /^(0|[1-9]\d{0,5})(\.\d{1,3})?$/;
@@ -160,7 +154,7 @@ function figures({ rows, lines }: Draft): EditedPolicy {
     lines[line] === '' ? {} : { [line]: Number(lines[line]) };
   const verify = { every: lines.every, ...number('rate') };
   return {
-    ...(rows === undefined ? {} : { schedules: rows.map(scheduleOf) }),
+    ...defined({ schedules: rows?.map(scheduleOf) }),
     ...number('manualCount'),
     ...number('maxBackups'),
     ...text('timeZone'),

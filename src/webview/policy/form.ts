@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { button, h, section } from '../shared/dom';
 import { rowsOf } from '../shared/draftRows';
 import { policyText } from '../shared/forecast/words';
@@ -76,8 +77,7 @@ function schedules(options: FormOptions): HTMLElement {
   const { draft, inherited, busy, problems, onChange, onFocus } = options;
   if (options.platformMakesThem) return noSchedules(options);
   const files = inherited?.schedules;
-  const set = (rows: Draft['rows']) =>
-    onChange({ lines: draft.lines, ...(rows === undefined ? {} : { rows }) }, true);
+  const set = (rows: Draft['rows']) => onChange({ lines: draft.lines, ...defined({ rows }) }, true);
   const follows = draft.rows === undefined && files !== undefined;
   const fields = scheduleFields({
     rows: draft.rows ?? rowsOf(files ?? [], 'vault'),

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { EditedPolicy } from '../../core/config/policyText';
 import { goingNow } from '../../core/policy/effective';
 import { dueOf } from '../../core/schedule/planned';
@@ -33,8 +34,8 @@ export function presentOf(
   const after = edited === undefined ? before : goingNow(edited, backups, now);
   const keeps = platform?.settings === true;
   return {
-    ...(due === undefined ? {} : { next: due.due ? now : due.next }),
-    ...(due?.missedSince === undefined ? {} : { missedSince: due.missedSince }),
+    ...(due !== undefined && { next: due.due ? now : due.next }),
+    ...defined({ missedSince: due?.missedSince }),
     ...(after.stopped === undefined || after.ids.size === 0 || keeps
       ? {}
       : { stop: after.stopped }),

@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import type { EditedPolicy } from '../../core/config/policyText';
 import { placeText } from '../../core/copyAddress';
 import { forecastCopies } from '../../core/policy/copyForecast';
@@ -63,7 +64,7 @@ export function versionOf(
     title,
     policy: {
       schedules: policy?.schedules ?? [],
-      ...(policy?.manualCount === undefined ? {} : { manualCount: policy.manualCount }),
+      ...defined({ manualCount: policy?.manualCount }),
     },
     backups,
     ...(size.of === 'none'

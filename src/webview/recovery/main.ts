@@ -1,5 +1,6 @@
 import '../shared/base.css';
 import './recovery.css';
+import { defined } from '../../core/defined';
 import type { Recovery, RecoveryStep } from '../../core/recovery';
 import type {
   RecoveryReply,
@@ -28,8 +29,7 @@ let place = '';
 const actions: StepActions = {
   take: (step, given) => host.send({ type: 'take', step: step.id, answers: given }),
   handover: (step) => host.send({ type: 'handover', step: step.id }),
-  copy: (step, command) =>
-    host.send({ type: 'copy', step: step.id, ...(command === undefined ? {} : { command }) }),
+  copy: (step, command) => host.send({ type: 'copy', step: step.id, ...defined({ command }) }),
 };
 
 function show(shown: ShownRecovery): void {

@@ -56,7 +56,7 @@ function schedules(options: FormOptions): HTMLElement {
       whose: 'platform',
       none: 'No schedule: backups are not made automatically.',
       locked: locked !== undefined,
-      ...(locked === undefined ? {} : { describedBy: 'locked' }),
+      ...(locked !== undefined && { describedBy: 'locked' }),
       busy,
       problems: () => problemsOf(draft, kind.policy),
       onChange: (rows, redraw) => onChange(Object.assign(draft, { rows }), redraw),
@@ -75,7 +75,7 @@ function limits(options: FormOptions): HTMLElement {
       value: draft[key],
       numeric: true,
       readonly: locked !== undefined || busy,
-      ...(locked === undefined ? {} : { describedBy: 'locked' }),
+      ...(locked !== undefined && { describedBy: 'locked' }),
       problem: problems[key],
       onInput: (value) => {
         draft[key] = value.trim();

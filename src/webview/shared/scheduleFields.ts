@@ -1,3 +1,4 @@
+import { defined } from '../../core/defined';
 import { button, h, iconButton } from './dom';
 import { keysOf, withRow } from './draftRows';
 import type { DraftRow } from './draftRows';
@@ -69,7 +70,7 @@ function fieldsOf(row: DraftRow, index: number, options: ScheduleFieldsOptions):
       value: row[name],
       numeric: true,
       readonly: fixed,
-      ...(describedBy === undefined ? {} : { describedBy }),
+      ...defined({ describedBy }),
       problem: problems()[key],
       onInput: (value) => typed({ [name]: value.trim() }, key),
     });

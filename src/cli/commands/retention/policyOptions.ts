@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
+import { defined } from '../../../core/defined';
 import type { ResolvedCluster } from '../../../app/resolvedCluster';
 import { coreErrors } from '../../../core/errors';
 import { intervalProblem } from '../../../core/retention/interval';
@@ -73,8 +74,7 @@ export function policyWith(policy: RetentionPolicy, options: PolicyOptions): Ret
   return {
     ...policy,
     schedules: withoutSchedules === true ? [] : (schedule ?? policy.schedules),
-    ...(manualCount === undefined ? {} : { manualCount }),
-    ...(maxBackups === undefined ? {} : { maxBackups }),
+    ...defined({ manualCount, maxBackups }),
   };
 }
 

@@ -1,3 +1,4 @@
+import { defined } from '../../../core/defined';
 import { coreErrors } from '../../../core/errors';
 import type { SnapshotChecker, SnapshotFormat, SnapshotReport } from '../../../core/ports';
 import { detect } from '../../formats';
@@ -166,11 +167,7 @@ function reportOf(document: MarathonExport, contentBytes: number): SnapshotRepor
     stats,
     totalSize,
     counts: Object.fromEntries(stats.map(({ name, count }) => [name, count])),
-    facts: {
-      ...(address === undefined ? {} : { address }),
-      ...(dcosVersion === undefined ? {} : { dcosVersion }),
-      ...(marathonVersion === undefined ? {} : { marathonVersion }),
-    },
+    facts: defined({ address, dcosVersion, marathonVersion }),
     contentBytes,
   };
 }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { defined } from '../../../core/defined';
 import { MARATHON_FORMAT, MARATHON_KINDS, MARATHON_VERSION } from './layout';
 import type { MarathonExport, MarathonKind, MarathonObject, MarathonTree } from './layout';
 
@@ -47,9 +48,7 @@ export function exportText(
     format: MARATHON_FORMAT,
     version: MARATHON_VERSION,
     takenAt,
-    ...(address === undefined ? {} : { address }),
-    ...(dcosVersion === undefined ? {} : { dcosVersion }),
-    ...(marathonVersion === undefined ? {} : { marathonVersion }),
+    ...defined({ address, dcosVersion, marathonVersion }),
     sha256: sumOf(groups),
     groups: sorted(groups),
   });

@@ -1,3 +1,5 @@
+import { defined } from '../../../core/defined';
+
 /** What an entry of a tar is. */
 export type TarEntryType =
   'file' | 'directory' | 'symlink' | 'hardlink' | 'character' | 'block' | 'fifo';
@@ -280,7 +282,7 @@ export function entryOf(block: Buffer, extensions: Extensions): TarEntry | strin
     rawLink,
     ...(isSparse ? { sparse: true } : {}),
     ...(isDevice ? { device } : {}),
-    ...(xattrs === undefined ? {} : { xattrs }),
+    ...defined({ xattrs }),
   };
 }
 

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { pack as createPack, type Pack } from 'tar-stream';
+import { defined } from '../../../core/defined';
 import { coreErrors } from '../../../core/errors';
 import type { RunContext, SnapshotReport } from '../../../core/ports';
 import { snapshotErrors } from '../../shared/snapshotErrors';
@@ -296,7 +297,7 @@ class ArchiveWriter implements SwarmArchiveWriter {
         uid: 0,
         gid: 0,
         mtime: this.created,
-        ...(pax === undefined ? {} : { pax }),
+        ...defined({ pax }),
       };
       const sink = this.pack.entry(header, (error) => {
         if (error instanceof Error) reject(this.failure ?? gone());

@@ -1,3 +1,4 @@
+import { defined } from '../../../core/defined';
 import { coreErrors, isClusterBackupError, type ClusterBackupError } from '../../../core/errors';
 import type {
   RecordStat,
@@ -110,8 +111,8 @@ class ReportFacts {
       totalSize: stats.reduce((sum, row) => sum + row.sum, 0),
       counts: { ...Object.fromEntries(stats.map(({ name, count }) => [name, count])), File: files },
       facts: {
-        ...(manifest === undefined ? {} : factsOf(manifest, incomplete)),
-        ...(reader.head.sha256 === undefined ? {} : { headSha256: reader.head.sha256 }),
+        ...(manifest !== undefined && factsOf(manifest, incomplete)),
+        ...defined({ headSha256: reader.head.sha256 }),
         ...(reader.contents.length === 0 ? {} : { contents: reader.contents.map(sumOf) }),
         ...(reasons.length === 0 ? {} : { refused: reasons }),
         ...(this.lostTimes.size === 0
@@ -145,7 +146,7 @@ function factsOf(
   });
   const left = [...manifest.left, ...lost];
   return {
-    ...(swarm === undefined ? {} : { clusterId: swarm.id, autolock: swarm.autolock }),
+    ...(swarm !== undefined && { clusterId: swarm.id, autolock: swarm.autolock }),
     engineVersion: engine.version,
     apiVersion: engine.apiVersion,
     mode,

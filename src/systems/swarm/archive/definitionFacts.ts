@@ -1,3 +1,4 @@
+import { defined } from '../../../core/defined';
 import { containerFacts, type ContainerFacts } from '../containers/facts';
 import { listAt, objectAt, textAt } from './jsonValues';
 import type { Json } from './jsonValues';
@@ -64,7 +65,7 @@ function serviceFacts(value: unknown, networkNames: Map<unknown, string>): Servi
           : 'Global' in mode
             ? 'global'
             : 'replicated',
-    ...(wanted === undefined ? {} : { replicas: wanted }),
+    ...defined({ replicas: wanted }),
     mounts: listAt(container, 'Mounts').map(mountText),
     ports: listAt(objectAt(spec, 'EndpointSpec'), 'Ports').map(portText),
     networks: networks.map((network) => {

@@ -1,3 +1,4 @@
+import { defined } from '../../../core/defined';
 import type { ClusterBackupError } from '../../../core/errors';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
@@ -55,7 +56,7 @@ function definitionOf(name: string): Member | undefined {
   const own = decoded(match?.[3]);
   if (of === undefined || of === 'swarm' || own === undefined) return undefined;
   const node = decoded(match?.[2]);
-  return { kind: 'definition', of, name: own, ...(node === undefined ? {} : { node }) };
+  return { kind: 'definition', of, name: own, ...defined({ node }) };
 }
 
 function secretOf(name: string): { kind: 'secret'; id: string } | undefined {
@@ -88,14 +89,7 @@ export function placedDefinition(
   if (!isRecord(value) || !names(member.of, value, member.name)) return undefined;
   const { of: kind, name, node } = member;
   const stack = stackOfValue(value);
-  return {
-    id: definitionId(kind, name, node),
-    kind,
-    name,
-    ...(node === undefined ? {} : { node }),
-    ...(stack === undefined ? {} : { stack }),
-    value,
-  };
+  return { id: definitionId(kind, name, node), kind, name, ...defined({ node, stack }), value };
 }
 
 function names(kind: DefinitionKind, value: Record<string, unknown>, name: string): boolean {

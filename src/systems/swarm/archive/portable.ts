@@ -1,3 +1,4 @@
+import { defined } from '../../../core/defined';
 import {
   copyOf,
   drop,
@@ -204,7 +205,7 @@ export function portable(definition: Definition, names: NameMap): Portable {
   const { kind, name, node } = definition;
   const value = copyOf(definition.value as JsonObject) as JsonObject;
   const body = ordered(copyOf(bodyOf(kind, value, names))) as JsonObject;
-  return { kind, name, ...(node === undefined ? {} : { node }), body };
+  return { kind, name, ...defined({ node }), body };
 }
 
 /** Text that a person can read and that comes back as the same bytes; undefined when it is not. */

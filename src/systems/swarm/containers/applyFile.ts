@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { pack } from 'tar-stream';
+import { defined } from '../../../core/defined';
 import type { PlannedChange } from '../../../core/plan';
 import type { RunContext } from '../../../core/ports';
 import { isChosen } from '../../../core/restoreChoices';
@@ -30,7 +31,7 @@ export async function findFiles(
   const found = new Map<string, 'same' | 'differs' | 'missing'>();
   for (const definition of input.source.definitions) {
     const { id, kind, name, node = '', stack, value } = definition;
-    const change = { id, kind, name, ...(stack === undefined ? {} : { group: stack }) };
+    const change = { id, kind, name, ...defined({ group: stack }) };
     if (!isMountedFile(definition) || !isChosen(input.choices, change)) continue;
     if (notRehearsed(definition, input.choices) !== undefined || !isPlainPath(`/${name}`)) continue;
     const on = engines.get(nodeOf(node, input)?.name ?? '');

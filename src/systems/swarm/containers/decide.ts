@@ -1,3 +1,4 @@
+import { defined } from '../../../core/defined';
 import { policyOf } from '../../../core/restoreChoices';
 import { objectAt, type JsonObject } from '../archive/jsonValues';
 import { PROJECT_LABEL, type Definition } from '../archive/layout';
@@ -115,7 +116,7 @@ function make(
   const [first] = hindrances;
   return {
     action: 'create',
-    ...(first === undefined ? {} : { code: first.code }),
+    ...defined({ code: first?.code }),
     ...(reasons.length === 0 ? {} : { reason: reasons.join(' ') }),
   };
 }

@@ -1,3 +1,4 @@
+import { defined } from '../../../core/defined';
 import { listAt, objectAt, textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import { composeService, labelsOf } from './order';
@@ -24,7 +25,7 @@ export function containerFacts(value: unknown): ContainerFacts {
   return {
     image: textAt(objectAt(value, 'Config'), 'Image') ?? '',
     running: isRunning(value),
-    ...(service === undefined ? {} : { service }),
+    ...defined({ service }),
     mounts: listAt(value, 'Mounts').map((mount) => {
       const type = textAt(mount, 'Type') ?? 'bind';
       const source = textAt(mount, type === 'volume' ? 'Name' : 'Source') ?? '';

@@ -1,5 +1,6 @@
 import { tmpdir } from 'node:os';
 import { PassThrough } from 'node:stream';
+import { defined } from '../../../core/defined';
 import { isCancellation, toErrorInfo } from '../../../core/errors';
 import type { ItemSelector, RestoreChoices, ChangeResult } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
@@ -69,7 +70,7 @@ export async function planDumps(
       const common = {
         ...selectorOf(dump),
         chosen: choices.except?.includes(dump.id) !== true,
-        ...(bytes === undefined ? {} : { bytes }),
+        ...defined({ bytes }),
       };
       if (folder !== undefined) {
         const file = dumpFile(folder, dump.service, dump.name);
@@ -110,7 +111,7 @@ export async function planDumps(
           ...wanted.map((dump) => ({
             answer: loadAnswer(dump),
             title: `Command that reads the dump ${dump.service}/${dump.name} from its standard input`,
-            ...(dump.load === undefined ? {} : { value: dump.load }),
+            ...defined({ value: dump.load }),
             action: 'Use This Command',
           })),
         ],

@@ -1,3 +1,4 @@
+import { defined } from '../../../core/defined';
 import { policyOf } from '../../../core/restoreChoices';
 import { objectAt, textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
@@ -73,8 +74,7 @@ function needsOf(definition: Definition, { payloads, source }: Planning): Needs 
       ...(given && payload === stored ? { stored: true } : {}),
     },
     given: given && problem === undefined,
-    ...(payload === undefined ? {} : { value: payload }),
-    ...(problem === undefined ? {} : { problem }),
+    ...defined({ value: payload, problem }),
   };
 }
 

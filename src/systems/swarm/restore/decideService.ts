@@ -1,3 +1,4 @@
+import { defined } from '../../../core/defined';
 import { policyOf } from '../../../core/restoreChoices';
 import { listAt, objectAt, textAt, type JsonObject } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
@@ -181,7 +182,7 @@ function carry(definition: Definition, target: string, planning: Planning): Deci
   const [code] = hindrances.map((one) => one.code);
   return {
     action: 'create',
-    ...(code === undefined ? {} : { code }),
+    ...defined({ code }),
     ...(reasons.length === 0 ? {} : { reason: reasons.join(' ') }),
   };
 }

@@ -1,3 +1,4 @@
+import { defined } from '../../../core/defined';
 import { maskSharePasswords } from '../../../core/redact';
 import { policyOf } from '../../../core/restoreChoices';
 import { objectAt, textAt } from '../archive/jsonValues';
@@ -117,12 +118,7 @@ function existing(
   }
   if (policyOf(planning.choices, definition.id) === 'skip') {
     const reason = REASONS[state];
-    return {
-      action: 'conflict',
-      code: CODES.differs,
-      differences: found,
-      ...(reason === undefined ? {} : { reason }),
-    };
+    return { action: 'conflict', code: CODES.differs, differences: found, ...defined({ reason }) };
   }
   if (content === undefined && !isInMemory(definition)) {
     return {
@@ -201,11 +197,7 @@ function make(
     : content === undefined
       ? 'The backup does not contain its content, so the volume starts empty.'
       : reason;
-  return {
-    action: 'create',
-    ...(content?.bytes === undefined ? {} : { bytes: content.bytes }),
-    ...(text === undefined ? {} : { reason: text }),
-  };
+  return { action: 'create', ...defined({ bytes: content?.bytes, reason: text }) };
 }
 
 /** Why the backup lacks content that it should have: an empty volume in its place would look like the real one. */

@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream';
+import { defined } from '../../../core/defined';
 import { pathBytes } from '../../../core/contents/pathName';
 import { toErrorInfo } from '../../../core/errors';
 import type { RestoreChoices, ChangeResult } from '../../../core/model';
@@ -160,7 +161,7 @@ export class FilesFill implements ContentSink {
         // Whoever works in a folder changes its time.
         const isSame = id.endsWith('/') && differences.join() === 'time';
         if (action === 'leave' || (action === 'update' && isSame)) {
-          this.told({ id, result: 'done', ...(reason === undefined ? {} : { message: reason }) });
+          this.told({ id, result: 'done', ...defined({ message: reason }) });
           continue;
         }
         const found =

@@ -1,3 +1,4 @@
+import { defined } from '../../../core/defined';
 import type { PlannedChange, PlanQuestion, RestorePlanItem } from '../../../core/plan';
 import { listAt, objectAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
@@ -96,7 +97,7 @@ function swarmItems(
         answer: 'initSwarm',
         title: 'Address at which other nodes reach this one',
         action: 'Create a swarm on this engine',
-        ...(proposed === undefined ? {} : { value: proposed }),
+        ...defined({ value: proposed }),
       };
       return [
         {

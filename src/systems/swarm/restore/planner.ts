@@ -1,3 +1,4 @@
+import { defined } from '../../../core/defined';
 import { isActive, isChosen } from '../../../core/restoreChoices';
 import type { PlannedChange } from '../../../core/plan';
 import {
@@ -175,7 +176,7 @@ class Plan implements Planning {
       id,
       kind,
       name,
-      ...(stack === undefined ? {} : { group: stack }),
+      ...defined({ group: stack }),
       ...(hasFixedName(definition) ? {} : { renamable: true }),
     };
     const decision = notRehearsed(definition, this.choices) ?? DECIDE[kind](definition, this);

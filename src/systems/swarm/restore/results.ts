@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defined } from '../../../core/defined';
 import type { PlannedChange } from '../../../core/plan';
 import type { ChangeResult } from '../../../core/model';
 import type { RunContext } from '../../../core/ports';
@@ -87,13 +88,13 @@ export class Results {
 /** What is said of a change that has nothing to do, or can't be made. */
 export function untouched({ id, action, reason }: PlannedChange): ChangeResult {
   if (action === 'cannot') {
-    return { id, result: 'notReached', ...(reason === undefined ? {} : { message: reason }) };
+    return { id, result: 'notReached', ...defined({ message: reason }) };
   }
   const message =
     action === 'conflict'
       ? 'It differs from the backup and was not changed, as you chose.'
       : reason;
-  return { id, result: 'left', ...(message === undefined ? {} : { message }) };
+  return { id, result: 'left', ...defined({ message }) };
 }
 
 /**

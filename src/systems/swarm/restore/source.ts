@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { defined } from '../../../core/defined';
 import { coreErrors } from '../../../core/errors';
 import type { SnapshotReport } from '../../../core/ports';
 import type { SwarmHead } from '../archive/headReader';
@@ -43,12 +44,9 @@ export function sourceOf(head: SwarmHead, { facts }: SnapshotReport): Source {
       const lost = lostTimes.get(folder);
       const content: SourceContent = {
         ...{ folder, sha256: undefined, bytes: undefined },
-        ...(lost === undefined ? {} : { lostTimes: lost }),
+        ...defined({ lostTimes: lost }),
       };
-      return [
-        id,
-        { ...content, ...sums.get(folder), ...(why === undefined ? {} : { refused: why }) },
-      ];
+      return [id, { ...content, ...sums.get(folder), ...defined({ refused: why }) }];
     }),
   );
   const secrets = Object.fromEntries(
@@ -58,7 +56,7 @@ export function sourceOf(head: SwarmHead, { facts }: SnapshotReport): Source {
     (manifest.dumps ?? []).map(({ id, folder }) => {
       const why = refusedOf(folder);
       const content = { folder, sha256: undefined, bytes: undefined, ...sums.get(folder) };
-      return [id, { ...content, ...(why === undefined ? {} : { refused: why }) }];
+      return [id, { ...content, ...defined({ refused: why }) }];
     }),
   );
   return { manifest, definitions, names: nameMapOf(definitions), contents, dumps, secrets };

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { defined } from '../../../core/defined';
 import type { SnapshotReport } from '../../../core/ports';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { EntryChecker } from '../../shared/tar/entryChecker';
@@ -126,7 +127,7 @@ export class UcpContents implements TarListener {
         // Only of what came to its end.
         sound: this.id !== undefined && holds,
         files,
-        ...(doubt === undefined ? {} : { doubt }),
+        ...defined({ doubt }),
         ...(unreadable.length === 0 ? {} : { unreadableCertificates: unreadable }),
       },
       contentBytes,

@@ -41,7 +41,7 @@ export function upgrade(options: {
         Connection: 'Upgrade',
         Upgrade: 'tcp',
         'Content-Length': json?.length ?? 0,
-        ...(json === undefined ? {} : { 'Content-Type': 'application/json' }),
+        ...(json !== undefined && { 'Content-Type': 'application/json' }),
       },
     });
     call.once('upgrade', (_, connection, head) => resolve({ connection, head }));

@@ -1,5 +1,6 @@
 import type { Duplex, Readable } from 'node:stream';
 import type * as z from 'zod';
+import { defined } from '../../../../core/defined';
 import { isClusterBackupError, throwIfCancelled } from '../../../../core/errors';
 import type { Occasion } from '../../httpErrors';
 import { Pace } from '../../pace';
@@ -294,7 +295,7 @@ class EngineClient implements DockerEngine {
 
   #occasion(signal: AbortSignal, received?: number): Occasion {
     const { timeouts } = this.target;
-    return { where: this.#name, signal, timeouts, ...(received === undefined ? {} : { received }) };
+    return { where: this.#name, signal, timeouts, ...defined({ received }) };
   }
 
   #read(

@@ -129,7 +129,7 @@ export class EngineStatusError extends ClusterBackupError {
     const allow = `Allow ${forbidden ?? ''} at this address: a proxy or a plugin in front of the engine forbids it. For docker-socket-proxy, set POST=1, CONTAINERS=1, IMAGES=1 and VOLUMES=1.`;
     const { code, category, next } = dockerErrors.status({
       message,
-      ...(forbidden === undefined ? {} : { next: allow }),
+      ...(forbidden !== undefined && { next: allow }),
     });
     super({ code, category, message, next });
   }

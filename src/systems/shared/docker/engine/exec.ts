@@ -1,5 +1,6 @@
 import type { Duplex, Readable } from 'node:stream';
 import * as z from 'zod';
+import { defined } from '../../../../core/defined';
 import { Demultiplexer } from './demultiplex';
 import type { DockerEngine, EngineRequest } from './engine';
 
@@ -54,7 +55,7 @@ export async function runInContainer(
         AttachStdout: true,
         AttachStderr: true,
         Cmd: command,
-        ...(user === undefined ? {} : { User: user }),
+        ...defined({ User: user }),
       },
       purpose,
       signal,

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { defined } from '../../../../core/defined';
 import { isCancellation, toErrorInfo } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import type { DockerEngine } from '../engine/engine';
@@ -212,7 +213,7 @@ async function look(engine: DockerEngine, signal: AbortSignal): Promise<SeenEngi
       id: m.NodeID ?? '',
       address: m.Addr ?? '',
     })),
-    ...(nodes === undefined ? {} : { nodes }),
+    ...defined({ nodes }),
   };
 }
 

@@ -93,9 +93,9 @@ function volumeLosses(volume: Portable, written: readonly WrittenMap[], stack: s
         Name: volume.name,
         Driver: (words.driver as string | undefined) ?? 'local',
         Labels: { ...labels, [STACK_LABEL]: stack },
-        ...(words.driver_opts === undefined
-          ? {}
-          : { Options: words.driver_opts as Record<string, string> }),
+        ...(words.driver_opts !== undefined && {
+          Options: words.driver_opts as Record<string, string>,
+        }),
       },
     };
     return differences(volume, made).map((path) => `volume ${volume.name}: ${path}`);
