@@ -137,6 +137,8 @@ export interface Question {
   options?: readonly { value: string; label: string; detail?: string | undefined }[] | undefined;
   /** Title of a button that submits a typed answer; without one, each keystroke is an answer. */
   submit?: string | undefined;
+  /** The answer never reaches a page: `value` says whether it is given, and a page answers `file`, `text` or `forget`. */
+  secret?: boolean;
   disabled?: boolean | undefined;
   /** How the command line answers it: `--accept consul.version`. */
   flag?: string | undefined;

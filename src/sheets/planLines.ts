@@ -1,0 +1,54 @@
+import type { RestoreChoices } from '../core/model';
+import type { PlanLine, PlanQuestion } from '../core/plan';
+import type { Notice, Question } from '../core/sheet';
+import { shellWord } from '../text/escape';
+
+const SEVERITIES = {
+  blocker: { tone: 'bad', badge: 'Blocked' },
+  warning: { tone: 'warning', badge: 'Warning' },
+  info: { tone: 'info', badge: 'Note' },
+} as const;
+
+/** The lines of a plan: blockers first, then warnings, then notes. */
+export function planNotices(lines: readonly PlanLine[], toNotice = planNotice): Notice[] {
+  return Object.keys(SEVERITIES).flatMap((severity) =>
+    lines.filter((line) => line.severity === severity).map((line) => toNotice(line)),
+  );
+}
+
+/** The keys of its questions start with `answer:`, `secret:` or `accept:`. */
+export function planNotice(line: PlanLine, choices: RestoreChoices = {}): Notice {
+  const { severity, code, title, detail, questions = [], asks, acceptable } = line;
+  return {
+    ...SEVERITIES[severity],
+    title,
+    text: detail,
+    code,
+    questions: [
+      ...questions.map((question) => answerQuestion(question, choices.answers?.[question.answer])),
+      asks && secretQuestion(asks.id, asks),
+      acceptable && acceptQuestion(code, choices),
+    ],
+  };
+}
+
+function answerQuestion(question: PlanQuestion, given: string | undefined): Question {
+  const { answer, title, value, options, action } = question;
+  const flag = `--answer ${answer}=${shellWord(value ?? options?.[0]?.value ?? 'VALUE')}`;
+  const common = { key: `answer:${answer}`, title, flag };
+  // A button submits a typed answer, so that half a word is never planned.
+  if (!options) return { ...common, value: given ?? value, submit: action ?? 'Answer' };
+  return { ...common, value: given, options, submit: options.length === 1 ? action : undefined };
+}
+
+export function secretQuestion(id: string, asks: { title: string; given: boolean }): Question {
+  const name = id.replace(/^secret\//, '');
+  const flag = asks.given ? 'given' : `--secret ${name}=FILE or --secret-env ${name}=VARIABLE`;
+  return { key: `secret:${id}`, title: asks.title, value: asks.given, secret: true, flag };
+}
+
+export function acceptQuestion(code: string, { accept = [] }: RestoreChoices): Question {
+  const value = accept.includes(code);
+  const flag = value ? undefined : `--accept ${code}`;
+  return { key: `accept:${code}`, title: 'Continue anyway', value, flag };
+}
