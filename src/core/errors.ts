@@ -202,6 +202,34 @@ export function isCancellation(error: unknown): boolean {
   return error instanceof Error && (error.name === 'AbortError' || error.name === 'Canceled');
 }
 
+/** Whether it is one of our errors, with this code or a matching one. */
+export function hasCode(error: unknown, code: string | RegExp): boolean {
+  if (!isClusterBackupError(error)) return false;
+  return typeof code === 'string' ? error.code === code : code.test(error.code);
+}
+
+/** The message of any thrown value. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** For `catch`: turns a failure into a value. A cancellation is thrown again. */
+export function unlessCancelled<T>(fallback: (message: string) => T): (error: unknown) => T {
+  return (error) => {
+    if (isCancellation(error)) throw error;
+    return fallback(messageOf(error));
+  };
+}
+
+/** The same failure, with the same code, and another message or next step. */
+export function reworded(
+  cause: unknown,
+  change: (info: ErrorInfo) => { message?: string; next?: string },
+): ClusterBackupError {
+  const info = toErrorInfo(cause);
+  return new ClusterBackupError({ ...info, ...change(info) }, { cause });
+}
+
 /** Any thrown value as plain data. Unknown errors become `core.unexpected`, with the story in `detail`. */
 export function toErrorInfo(error: unknown): ErrorInfo {
   if (isCancellation(error) && !isClusterBackupError(error)) {
@@ -211,9 +239,8 @@ export function toErrorInfo(error: unknown): ErrorInfo {
     const { code, category, message, next, changes } = error;
     return { code, category, message, next, detail: story(error), ...defined({ changes }) };
   }
-  const message = error instanceof Error ? error.message : String(error);
   return {
-    ...toErrorInfo(coreErrors.unexpected({ message: `Unexpected error: ${message}.` })),
+    ...toErrorInfo(coreErrors.unexpected({ message: `Unexpected error: ${messageOf(error)}.` })),
     detail: story(error),
   };
 }

@@ -1,0 +1,29 @@
+import { defined } from './defined';
+import { isClusterBackupError } from './errors';
+import type { PlanLine, PlanSeverity } from './plan';
+
+type More = Omit<PlanLine, 'severity' | 'code' | 'title' | 'detail'>;
+
+function lineOf(severity: PlanSeverity) {
+  return (code: string, title: string, detail?: string, more?: More): PlanLine => {
+    return { severity, code, title, ...defined({ detail }), ...more };
+  };
+}
+
+/** A line of a plan that stops it. */
+export const blocker = lineOf('blocker');
+/** A line of a plan that must be read. */
+export const warning = lineOf('warning');
+/** A line of a plan that is good to know. */
+export const info = lineOf('info');
+
+/** The lines whose condition holds: `applying(isBusy && blocker(…), info(…))`. */
+export function applying(...lines: (PlanLine | false | undefined)[]): PlanLine[] {
+  return lines.filter((line) => line !== false && line !== undefined);
+}
+
+/** One of our errors as a blocker. Any other error is thrown. */
+export function blockerOf(error: unknown): PlanLine {
+  if (!isClusterBackupError(error)) throw error;
+  return blocker(error.code, error.message.replace(/\.$/, ''), error.next);
+}
