@@ -1,7 +1,9 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import * as z from 'zod';
 import { readCopyAddress } from '../core/copyAddress';
 import type { CopyAddress } from '../core/copyAddress';
 import type { Remotes } from '../core/recoveryFetch';
-import { rcloneRemotes } from './rcloneRemotes';
 
 /** How the copies are reached from this machine, without secrets: remotes of rclone, and where buckets are. */
 export async function copyRemotes(
@@ -36,4 +38,46 @@ async function placeOf({
     ...(typeof endpoint === 'string' ? { endpoint } : {}),
     ...(typeof region === 'string' ? { region } : {}),
   };
+}
+
+const run = promisify(execFile);
+const TIMEOUT_MS = 10_000;
+const MOST_BYTES = 4 << 20;
+
+const dumped = z.record(z.string(), z.record(z.string(), z.coerce.string()));
+/** Names of settings that may hold a secret, of any kind of storage. A name too many only means one more question. */
+const SECRET =
+  /pass|secret|token|key|credentials|sas_url|grant|bearer|connection_string|header|cookie|2fa/;
+const NO_SECRET = /_(file|path|command|id|agent)$|^(auth|token)_url$/;
+/** A login in a URL, or in a remote that is defined where it is used. */
+const LOGIN = /\/\/[^/]*@|,\w*(pass|secret|token|key)\w*=/;
+
+/**
+ * The remotes of the user's rclone by their names, with settings but without secrets.
+ *
+ * @returns none where rclone can't be asked: the sheet says then that the remote has to be defined first
+ */
+async function rcloneRemotes(
+  env: Readonly<Record<string, string | undefined>>,
+): Promise<[string, Record<string, string>][]> {
+  try {
+    const options = { env, timeout: TIMEOUT_MS, maxBuffer: MOST_BYTES, windowsHide: true };
+    const { stdout } = await run('rclone', ['--ask-password=false', 'config', 'dump'], {
+      ...options,
+      killSignal: 'SIGKILL',
+    });
+    const remotes = Object.entries(dumped.parse(JSON.parse(stdout)));
+    return remotes.map(([name, settings]) => [name, withoutSecrets(settings)]);
+  } catch {
+    return [];
+  }
+}
+
+export function withoutSecrets(settings: Readonly<Record<string, string>>): Record<string, string> {
+  const shown = Object.entries(settings).map(([key, value]) => {
+    const isSwitch = value === 'true' || value === 'false';
+    const isSecret = (SECRET.test(key) && !NO_SECRET.test(key) && !isSwitch) || LOGIN.test(value);
+    return [key, isSecret ? '' : value];
+  });
+  return Object.fromEntries(shown) as Record<string, string>;
 }

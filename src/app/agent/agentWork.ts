@@ -16,7 +16,7 @@ import type { ResolvedCluster } from '../resolvedCluster';
 import type { AgentConfiguration } from './agentConfiguration';
 import { Listings } from './listings';
 import type { RunnerKind } from '../../vault/runners';
-import { runnerNotes } from './runnerNotes';
+import { noteRunner } from '../../vault/runners';
 
 /** What of the operations the agent has done; in the editor they run in processes of their own. */
 export type AgentOperations = Pick<
@@ -285,4 +285,26 @@ function isHosted(config: ClusterConfig): boolean {
   const wanted = config.policy?.mode;
   const mode = wanted === undefined ? modes[0] : modes.find(({ id }) => id === wanted);
   return mode?.hosted === true;
+}
+
+const RENEW_MS = 50_000;
+
+/** Returns a function that records, in the background, that this process runs the schedules of a cluster. */
+function runnerNotes(kind: RunnerKind, clock: Clock): (cluster: ClusterConfig) => void {
+  const noted = new Map<string, number>();
+  // One write at a time in each vault: a dead share takes only one thread.
+  const queues = new Map<string, Promise<unknown>>();
+  return ({ vault, name, policy }) => {
+    const folder = join(vault, name);
+    const age = performance.now() - (noted.get(folder) ?? -Infinity);
+    if (policy?.schedules === undefined || age < RENEW_MS) return;
+    noted.set(folder, Infinity);
+    const written = Promise.resolve(queues.get(vault))
+      .then(() => noteRunner(folder, kind, clock.now()))
+      .then(
+        () => noted.set(folder, performance.now()),
+        () => noted.delete(folder),
+      );
+    queues.set(vault, written);
+  };
 }

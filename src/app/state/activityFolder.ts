@@ -10,7 +10,6 @@ import { describeLine, journalErrors, parseLines, toActivity } from './activityL
 import type { ActivityLine } from './activityLines';
 import { STALE_MS } from '../../vault/heartbeat';
 import { startActivityWriter } from './activityWriter';
-import { readEnds } from './longFile';
 
 const KEPT = 500;
 
@@ -195,5 +194,38 @@ async function isScheduled(path: string): Promise<boolean> {
     }
   } catch {
     return false;
+  }
+}
+
+/** A text file of lines; of a long one only its beginning and its end. */
+export interface Ends {
+  beginning: string;
+  /** Empty where `beginning` is all of it. */
+  end: string;
+  /** Bytes between the two. */
+  leftOut: number;
+}
+
+/** Enough for the line with which an activity begins. */
+const BEGINNING = 64 * 1024;
+
+/** Reads a file in constant memory, however long it is. @param most bytes; more than 64 kB */
+async function readEnds(path: string, most: number): Promise<Ends> {
+  const file = await open(path, 'r');
+  try {
+    const { size } = await file.stat();
+    const part = async (from: number, to: number) => {
+      const { buffer, bytesRead } = await file.read(Buffer.alloc(to - from), 0, to - from, from);
+      return buffer.toString('utf8', 0, bytesRead);
+    };
+    if (size <= most) return { beginning: await part(0, size), end: '', leftOut: 0 };
+    const from = size - (most - BEGINNING);
+    return {
+      beginning: await part(0, BEGINNING),
+      end: await part(from, size),
+      leftOut: from - BEGINNING,
+    };
+  } finally {
+    await file.close();
   }
 }

@@ -8,9 +8,10 @@ import { untilCancelled } from '../../core/untilCancelled';
 import { FileLimitError, whileResponding } from '../../vault/smallFile';
 import type { Cli } from '../cli';
 import { secretLookup } from '../secrets';
-import { agentLog } from './agentLog';
 import { systemClock } from '../../app/agent/systemClock';
 import type { RunnerKind } from '../../vault/runners';
+import type { Clock, Log } from '../../core/ports';
+import type { Output } from '../output';
 
 export interface PreparedAgent {
   /** @param runner recorded in the vault, for `doctor` */
@@ -76,5 +77,16 @@ export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
         }
       }
     },
+  };
+}
+
+/** The agent's log: one line each, with its time, on stderr. */
+function agentLog(out: Output, clock: Clock): Log {
+  const write = (level: keyof Log) => (message: string) => out.entry(clock.now(), level, message);
+  return {
+    debug: write('debug'),
+    info: write('info'),
+    warn: write('warn'),
+    error: write('error'),
   };
 }

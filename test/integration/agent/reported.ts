@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Health } from '../../../src/cli/agent/health';
+import type { Health } from '../../../src/cli/agent/server';
 import { SEVERITY, worst } from '../../../src/cli/agent/readiness';
 import type { Check } from '../../../src/cli/check';
 import { waitFor } from '../../../src/sandbox/parts/wait';

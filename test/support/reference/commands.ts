@@ -1,6 +1,5 @@
 import type { Command, Help } from 'commander';
-import { EXAMPLES } from '../../../src/cli/examples';
-import { createProgram } from '../../../src/cli/program';
+import { EXAMPLES, createProgram } from '../../../src/cli/program';
 import { contents, prose, sentence } from './markdown';
 
 /** Every command of the command line with its arguments and options, as `--help` has them. */

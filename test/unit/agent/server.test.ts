@@ -2,14 +2,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect } from 'node:net';
-import { health } from '../../../src/cli/agent/health';
+import { health, startServer } from '../../../src/cli/agent/server';
 import {
   addressText,
   DEFAULT_LISTEN,
   isHostAllowed,
   listenAddress,
 } from '../../../src/cli/agent/listen';
-import { startServer } from '../../../src/cli/agent/server';
 import type { RunningServer } from '../../../src/cli/agent/server';
 import type { AgentState } from '../../../src/core/agent/ports';
 import { toErrorInfo } from '../../../src/core/errors';

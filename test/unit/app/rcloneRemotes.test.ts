@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { withoutSecrets } from '../../../src/app/rcloneRemotes';
+import { withoutSecrets } from '../../../src/app/copyRemotes';
 
 describe('Remotes of rclone on the recovery sheet', () => {
   it('leave out every secret, and keep what leads to the storage', () => {
