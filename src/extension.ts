@@ -18,7 +18,7 @@ import { StatusBar } from './vscode/statusBar';
 import { ChangesStore } from './vscode/store/changesStore';
 import { ClusterStore } from './vscode/store/clusterStore';
 import type { ClusterEntry } from './vscode/store/clusterStore';
-import { ContentsStore, HostedStore } from './vscode/store/askedStore';
+import { AskedStore } from './vscode/store/askedStore';
 import { HostedPolicyBackups } from './vscode/store/hostedPolicyBackups';
 import { ScheduledRuns } from './vscode/store/scheduledRuns';
 import { StandingStore } from './vscode/store/standingStore';
@@ -53,8 +53,12 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   );
   const secrets = new SecretStore(context.secrets, process.env, () => services.ui);
   const store = new ClusterStore(client, secrets, log, process.env);
-  const contents = new ContentsStore(client, store, secrets);
-  const hosted = new HostedStore(client, store, secrets);
+  const contents = new AskedStore(store, secrets, async (cluster) => ({
+    groups: await client.call('contents', { cluster }),
+  }));
+  const hosted = new AskedStore(store, secrets, (cluster) =>
+    client.call('listHosted', { cluster }),
+  );
   const policed = new HostedPolicyBackups({ store, client, secrets, log });
   const runs = new ScheduledRuns(journal);
   const standings = new StandingStore(store, runs, policed);

@@ -1,13 +1,13 @@
 import type { ResolvedCluster } from '../app/resolvedCluster';
 import type { ClusterConfig } from '../core/config/parse';
-import { coreErrors } from '../core/errors';
+import { coreErrors, toErrorInfo } from '../core/errors';
 import type { HostedBackup, HostedListing, HostedRef } from '../core/model';
 import type { Capabilities, SystemDefinition } from '../core/ports';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
 import { clusterNamed } from './configuration';
 import { resolved } from './secrets';
-import { toErrorInfo } from '../core/errors';
+import { listed } from '../core/sheet';
 import type { ErrorInfo } from '../core/errors';
 
 /** A cluster of a system that keeps backups itself. */
@@ -74,7 +74,7 @@ export async function hostedCluster(
  *
  * @throws `core.unknownBackup` for none, and for several
  */
-export function chosenHosted(
+function chosenHosted(
   { backups, warnings }: HostedListing,
   cluster: string,
   text: string,
@@ -82,29 +82,24 @@ export function chosenHosted(
 ): HostedBackup {
   const { matches, isWholeId } = matchHosted(backups, text, group);
   const [found, ...more] = matches;
-  const isAll = warnings.length === 0 || isWholeId;
-  if (found !== undefined && more.length === 0 && isAll) return found;
-  const listed = `To see the IDs, run "cluster-backup hosted list ${cluster}".`;
-  if (found !== undefined && more.length === 0) {
-    throw coreErrors.unknownBackup({
-      message: `"${text}" may match other backups too, because some could not be listed: ${warnings.join(' ')}`,
-      next: `Use the full ID: ${found.id}.`,
-    });
-  }
+  const next = `To see the IDs, run "cluster-backup hosted list ${cluster}".`;
+  const unlisted =
+    warnings.length > 0 ? ` Some backups could not be listed: ${warnings.join(' ')}` : '';
   if (found === undefined) {
     const where = group === undefined ? '' : ` in ${group}`;
+    const message = `There is no backup "${text}"${where} on the platform of "${cluster}".`;
+    throw coreErrors.unknownBackup({ message: message + unlisted, next });
+  }
+  if (more.length > 0) {
+    const names = matches.map((one) => listed([one.group, one.id]).join('/')).join(', ');
     throw coreErrors.unknownBackup({
-      message: [
-        `There is no backup "${text}"${where} on the platform of "${cluster}".`,
-        ...(warnings.length === 0 ? [] : ['Some backups could not be listed:', ...warnings]),
-      ].join(' '),
-      next: listed,
+      message: `"${text}" matches several backups: ${names}.`,
+      next,
     });
   }
-  throw coreErrors.unknownBackup({
-    message: `"${text}" matches several backups: ${matches.map(fullName).join(', ')}.`,
-    next: listed,
-  });
+  if (isWholeId || !unlisted) return found;
+  const message = `"${text}" may match other backups too.${unlisted}`;
+  throw coreErrors.unknownBackup({ message, next: `Use the full ID: ${found.id}.` });
 }
 
 /** All that a text may mean; the closest kind of match only. */
@@ -153,10 +148,6 @@ export async function hostedBackup(
 /** Names it so that the platform need not search for it. */
 export function refOf({ id, group }: HostedBackup): HostedRef {
   return group === undefined ? { id } : { id, group };
-}
-
-function fullName({ id, group }: HostedBackup): string {
-  return group === undefined ? id : `${group}/${id}`;
 }
 
 function instead({ restore, fetch }: HostedCluster['abilities'], cluster: string): string {

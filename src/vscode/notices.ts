@@ -1,21 +1,18 @@
 import * as vscode from 'vscode';
 import { commands } from '../ids';
 import { policyKey } from '../core/policy/effective';
-import { hasFailed } from './clusterState';
+import { hasFailed } from '../sheets/clusterState';
 import { showConfigProblems } from './configDiagnostics';
 import type { Services } from './services';
 import type { ClusterEntry } from './store/clusterStore';
-import type { ActivityNode } from './tree/activityTree';
+import { Observable } from './store/observable';
 
 /** A missed backup is told of once it has been so this long: after a machine's sleep an agent makes up for it first. */
 const SETTLE_MS = 2 * 60_000;
 /** More at once are told of together. */
-const TOLD_ALONE = 2;
-const TOLD = 'notices.told';
+const MAX_SEPARATE = 2;
+const SHOWN = 'notices.told';
 const REMEMBERED = 500;
-
-const SHOW_CLUSTER = 'Show Cluster';
-const SHOW_LOG = 'Show Log';
 
 /** What one notification is about. */
 interface Notice {
@@ -23,37 +20,29 @@ interface Notice {
   key: string;
   severity: 'warning' | 'bad';
   text: string;
-  action: string;
-  act: () => Thenable<unknown>;
-}
-
-/** How long a thing has to last, and whether the person is at this window; tests have their own. */
-export interface NoticeOptions {
-  settleMs?: number;
-  isFocused?: () => boolean;
+  action: [title: string, command: string, argument?: object];
 }
 
 /**
  * Notifications of what a person must know though nobody asked: a scheduled run failed, a backup is damaged or was
  * missed. Each is told once, by the window in which the person is, and nothing is told when all is well again.
  */
-export class Notices implements vscode.Disposable {
-  readonly #settleMs: number;
-  readonly #isFocused: () => boolean;
+export class Notices extends Observable {
+  /** When each problem was first seen. */
   readonly #seen = new Map<string, number>();
-  #timer: NodeJS.Timeout | undefined;
-  readonly #subscriptions: vscode.Disposable;
 
   constructor(
     private readonly services: Pick<Services, 'store' | 'standings' | 'runs' | 'ui'>,
     /** Shared by all windows. */
     private readonly memory: vscode.Memento,
-    { settleMs = SETTLE_MS, isFocused = () => vscode.window.state.focused }: NoticeOptions = {},
+    private readonly options = {
+      settleMs: SETTLE_MS,
+      isFocused: () => vscode.window.state.focused,
+    },
   ) {
-    this.#settleMs = settleMs;
-    this.#isFocused = isFocused;
+    super();
     const { standings, runs } = services;
-    this.#subscriptions = vscode.Disposable.from(
+    this.subscriptions.push(
       showConfigProblems(services),
       standings.onDidChange(() => this.look()),
       runs.onDidChange(() => this.look()),
@@ -63,75 +52,62 @@ export class Notices implements vscode.Disposable {
 
   /** Tells what is there to tell by now. */
   look(): void {
-    clearTimeout(this.#timer);
+    clearTimeout(this.timer);
     const now = Date.now();
     const all = this.services.store.entries.flatMap((entry) => this.#of(entry));
     for (const key of this.#seen.keys()) {
       if (!all.some((notice) => notice.key === key)) this.#seen.delete(key);
     }
-    if (!this.#isFocused()) return;
-    const told = new Set(this.memory.get<string[]>(TOLD, []));
-    const due = all.filter(({ key }) => {
-      if (told.has(key)) return false;
-      if (!key.startsWith('missed:')) return true;
+    const { settleMs, isFocused } = this.options;
+    if (!isFocused()) return;
+    const shown = new Set(this.memory.get<string[]>(SHOWN, []));
+    const pending = all.filter(({ key }) => !shown.has(key));
+    const due = pending.filter(({ key }) => {
       const since = this.#seen.get(key) ?? now;
       this.#seen.set(key, since);
-      return now - since >= this.#settleMs;
+      return !key.startsWith('missed:') || now - since >= settleMs;
     });
-    if (
-      all.some(
-        ({ key }) => this.#seen.has(key) && !told.has(key) && !due.some((d) => d.key === key),
-      )
-    ) {
-      this.#timer = setTimeout(() => this.look(), this.#settleMs);
-      this.#timer.unref();
-    }
+    if (due.length < pending.length) this.timer = setTimeout(() => this.look(), settleMs).unref();
     if (due.length === 0) return;
-    const kept = [...told, ...due.map(({ key }) => key)].slice(-REMEMBERED);
-    void this.memory.update(TOLD, kept);
-    if (due.length <= TOLD_ALONE) for (const notice of due) void this.#tell(notice);
-    else void this.#tell(together(due));
+    const kept = [...shown, ...due.map(({ key }) => key)].slice(-REMEMBERED);
+    void this.memory.update(SHOWN, kept);
+    if (due.length <= MAX_SEPARATE) for (const notice of due) void this.#show(notice);
+    else void this.#show(together(due));
   }
 
   #of(entry: ClusterEntry): Notice[] {
     const { standings, runs } = this.services;
     const { name } = entry.config;
     const { lines, newest } = standings.of(entry);
-    const showCluster = {
-      action: SHOW_CLUSTER,
-      act: () => vscode.commands.executeCommand(commands.showState, { entry }),
-    };
-    return lines.flatMap(({ code, severity, text, next, id }): Notice[] => {
-      const words = { severity, text: `${name}: ${text} ${next}` };
-      // Why none was made has been told.
-      if (code === 'missed' && lines.some((line) => line.code === 'failed')) return [];
-      if (code === 'missed') {
-        const key = `missed:${policyKey(entry.config)}:${newest ?? 0}`;
-        return [{ key, ...words, ...showCluster }];
-      }
-      if (code === 'damaged' && id !== undefined) {
-        return [{ key: `damaged:${id}`, ...words, ...showCluster }];
-      }
-      const run = runs.of(name);
-      if (code !== 'failed' || run === undefined || !hasFailed(run)) return [];
-      const node: ActivityNode = { kind: 'activity', activity: run };
-      const act = () => vscode.commands.executeCommand(commands.showActivityLog, node);
-      // It is tried again and again: that it fails is told once until it went well.
-      const since = runs.lastGood(name)?.id ?? '';
-      const key = `failed:${policyKey(entry.config)}:${since}`;
-      return [{ key, ...words, action: SHOW_LOG, act }];
+    const cluster = policyKey(entry.config);
+    const hasFailure = lines.some(({ code }) => code === 'failed');
+    const activity = runs.of(name);
+    return lines.flatMap(({ code, severity, text, next, id }): Notice | [] => {
+      const key = {
+        // A failure already explains why the backup was missed.
+        missed: !hasFailure && `${cluster}:${newest ?? 0}`,
+        damaged: id,
+        // A run is tried again and again: one notification, until a run succeeds.
+        failed: activity && hasFailed(activity) && `${cluster}:${runs.lastGood(name)?.id ?? ''}`,
+      }[code];
+      const action: Notice['action'] =
+        code === 'failed'
+          ? ['Show Log', commands.showActivityLog, { kind: 'activity', activity }]
+          : ['Show Cluster', commands.showState, { entry }];
+      return key
+        ? { key: `${code}:${key}`, severity, text: `${name}: ${text} ${next}`, action }
+        : [];
     });
   }
 
-  async #tell({ severity, text, action, act }: Omit<Notice, 'key'>): Promise<void> {
+  async #show({
+    severity,
+    text,
+    action: [action, ...command],
+  }: Omit<Notice, 'key'>): Promise<void> {
     const { ui } = this.services;
     const answer = severity === 'bad' ? await ui.error(text, action) : await ui.warn(text, action);
-    if (answer === action) await act();
-  }
-
-  dispose(): void {
-    clearTimeout(this.#timer);
-    this.#subscriptions.dispose();
+    if (answer === action) await vscode.commands.executeCommand(...command);
   }
 }
 
@@ -139,7 +115,6 @@ function together(notices: readonly Notice[]): Omit<Notice, 'key'> {
   return {
     severity: notices.some(({ severity }) => severity === 'bad') ? 'bad' : 'warning',
     text: `${notices.length} backup problems need attention: ${notices.map(({ text }) => text).join(' ')}`,
-    action: 'Show Clusters',
-    act: () => vscode.commands.executeCommand(commands.showState),
+    action: ['Show Clusters', commands.showState],
   };
 }

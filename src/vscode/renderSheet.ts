@@ -1,9 +1,11 @@
 import * as vscode from 'vscode';
 import { TONE_ICONS, knownFacts, listed } from '../core/sheet';
 import type { Fact, List, Notice, Sheet, Tone } from '../core/sheet';
-import { ageText, bytesText, counted } from '../text/figures';
+import { bytesText, counted } from '../text/figures';
 import { formatted, iconMarkdown, markdownTable, timeText } from './text';
 import { tooltip } from './tooltip';
+import { rowFacts } from '../sheets/row';
+import type { RowSheet } from '../sheets/row';
 
 const COLORS: Readonly<Partial<Record<Tone, string>>> = {
   good: 'testing.iconPassed',
@@ -13,19 +15,20 @@ const COLORS: Readonly<Partial<Record<Tone, string>>> = {
 
 /** A sheet as a row of a tree, with its tooltip. The verdict's badge comes first, because a narrow view cuts off the end. */
 export function sheetItem(
-  sheet: Sheet,
+  sheet: RowSheet,
   now: Date,
   more: Partial<vscode.TreeItem> = {},
 ): vscode.TreeItem {
-  const { verdict } = sheet;
+  const { verdict, tone, icon, spoken, spokenHint } = sheet;
   const item = new vscode.TreeItem(rowTitle(sheet));
   const facts = rowFacts(sheet, now);
   item.description = facts.join(' · ');
   item.tooltip = sheetTooltip(sheet);
-  item.accessibilityInformation = {
-    label: [...new Set(listed([sheet.title, sheet.subtitle, verdict?.title, ...facts]))].join(', '),
-  };
-  if (verdict !== undefined) item.iconPath = noticeIcon(verdict);
+  const name = spoken === undefined ? [sheet.title, sheet.subtitle, verdict?.title] : [spoken];
+  const label = [...new Set(listed([...name, ...facts, spokenHint]))].join(', ');
+  item.accessibilityInformation = { label };
+  const look = (tone ?? icon) ? { tone: tone ?? 'info', icon } : verdict;
+  if (look !== undefined) item.iconPath = noticeIcon(look);
   return Object.assign(item, more);
 }
 
@@ -33,17 +36,7 @@ export function rowTitle({ title, verdict }: Sheet): string {
   return verdict?.badge === undefined ? title : `${verdict.badge}: ${title}`;
 }
 
-/** The facts for a row of a tree or a pick. */
-export function rowFacts({ facts }: Pick<Sheet, 'facts'>, now: Date): string[] {
-  return knownFacts(facts).flatMap(([, value, { as, row }]) => {
-    if (row !== true) return row || [];
-    return as === 'time'
-      ? ageText(value, now)
-      : as === 'bytes'
-        ? bytesText(Number(value))
-        : String(value);
-  });
-}
+export { rowFacts };
 
 export function noticeIcon({
   tone,

@@ -4,39 +4,34 @@ import { commands } from '../ids';
 import type { ClusterStore } from './store/clusterStore';
 import type { StandingStore } from './store/standingStore';
 import { statusWords } from './statusWords';
-import type { StatusWords } from './statusWords';
 import { tooltip } from './tooltip';
+import { Observable } from './store/observable';
 
-/** The times in the tooltip grow old, also while nothing else happens. */
-const TICK_MS = 60_000;
-
-const BACKGROUNDS: Partial<Record<StatusWords['severity'], string>> = {
+const BACKGROUNDS: Record<string, string> = {
   warning: 'statusBarItem.warningBackground',
   bad: 'statusBarItem.errorBackground',
 };
 
 /** The item in the status bar: how the worst cluster's backups stand. Hidden while there is nothing to tell of. */
-export class StatusBar implements vscode.Disposable {
+export class StatusBar extends Observable {
   readonly item = vscode.window.createStatusBarItem(
     'clusterBackup.state',
     vscode.StatusBarAlignment.Left,
   );
   /** Whether it is shown: the editor itself does not say. */
   shown = false;
-  readonly #subscriptions: vscode.Disposable;
-  readonly #timer: NodeJS.Timeout;
 
   constructor(private readonly services: { store: ClusterStore; standings: StandingStore }) {
+    super();
     this.item.name = 'Cluster Backup';
     this.item.command = commands.showState;
     const { store, standings } = services;
-    this.#subscriptions = vscode.Disposable.from(
+    this.subscriptions.push(
       this.item,
       store.onDidChange((entry) => entry ?? this.#show()),
       standings.onDidChange(() => this.#show()),
     );
-    this.#timer = setInterval(() => this.#show(), TICK_MS);
-    this.#timer.unref();
+    this.everyMinute(() => this.#show());
     this.#show();
   }
 
@@ -61,10 +56,5 @@ export class StatusBar implements vscode.Disposable {
     this.item.backgroundColor =
       background === undefined ? undefined : new vscode.ThemeColor(background);
     this.item.show();
-  }
-
-  dispose(): void {
-    clearInterval(this.#timer);
-    this.#subscriptions.dispose();
   }
 }

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import type { WithCli } from '../cli';
-import { table, timeText } from '../../text/terminal';
+import { timeText } from '../../text/terminal';
 
 interface Options {
   limit: number;
@@ -16,26 +16,14 @@ export function activitiesCommand(program: Command, withCli: WithCli): void {
       withCli<Options>(async (cli, _args, { limit }) => {
         const activities = await (await cli.services.activities()).list(limit);
         cli.out.document({ activities });
-        if (activities.length === 0) {
-          cli.out.note('No activities.');
-          return;
-        }
-        cli.out.text(
-          table(
-            ['STARTED', 'KIND', 'CLUSTER', 'STATE', 'BY', 'SUBJECT', 'ERROR'].map((title) => ({
-              title,
-            })),
-            activities.map((a) => [
-              timeText(a.started),
-              a.kind,
-              a.cluster,
-              a.state,
-              a.by,
-              a.subject ?? '',
-              a.error?.code ?? '',
-            ]),
-          ),
-        );
+        if (activities.length === 0) cli.out.note('No activities.');
+        const titles = ['Started', 'Kind', 'Cluster', 'State', 'By', 'Subject', 'Error'];
+        const columns = titles.map((title) => ({ title }));
+        const rows = activities.map(({ started, kind, cluster, state, by, subject, error }) => ({
+          cells: [timeText(started), kind, cluster, state, by, subject ?? '', error?.code ?? ''],
+        }));
+        const noun = ['activity', 'activities'] as const;
+        cli.out.sheet({ tables: [{ id: 'activities', title: '', noun, columns, rows }] });
       }),
     );
 }

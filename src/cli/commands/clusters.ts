@@ -10,7 +10,8 @@ import { backupDocument } from '../backupText';
 import type { BackupDocument } from '../backupText';
 import { refuseLeftOut } from '../configuration';
 import type { WithCli } from '../cli';
-import { table } from '../../text/terminal';
+import type { Column, Table } from '../../core/sheet';
+import { HEALTH } from '../../sheets/cluster';
 import { wholeNumber } from './activities';
 import { ageText } from '../../text/figures';
 
@@ -62,7 +63,8 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
           problems: problems.map(({ cluster, line, message }) => ({ cluster, line, message })),
         });
         if (documents.length > 0) {
-          cli.out.text(clusterTable(documents, options.status, cli.services.clock.now()));
+          const table = clusterTable(documents, options.status, cli.services.clock.now());
+          cli.out.sheet({ tables: [table] });
         } else {
           cli.out.note(`There are no clusters in ${file}. ${hint}`.trim());
         }
@@ -87,33 +89,21 @@ function byCluster(found: readonly FoundBackup[]): Map<string, FoundBackup[]> {
   return backups;
 }
 
-function clusterTable(
-  clusters: readonly ClusterDocument[],
-  withStatus: boolean,
-  now: Date,
-): string {
-  const titles = [
-    'NAME',
-    'SYSTEM',
-    ...(withStatus ? ['HEALTH', 'VERSION', 'LEADER'] : []),
-    'BACKUPS',
-    'LAST BACKUP',
-  ];
-  return table(
-    titles.map((title) => (title === 'BACKUPS' ? { title, align: 'right' } : { title })),
-    clusters.map(({ name, system, status, error, backups, lastBackup }) => [
-      name,
-      system,
-      ...(withStatus ? [health(status, error), status?.version ?? '-', status?.leader ?? '-'] : []),
-      String(backups),
-      lastBackup === undefined ? 'never' : ageText(lastBackup.manifest.created, now),
-    ]),
-  );
+function clusterTable(clusters: readonly ClusterDocument[], withStatus: boolean, now: Date): Table {
+  const titles = ['Name', 'System', ...(withStatus ? ['Health', 'Version', 'Leader'] : [])];
+  const columns: Column[] = titles.map((title) => ({ title }));
+  columns.push({ title: 'Backups', figures: 'count' }, { title: 'Last backup' });
+  const rows = clusters.map(({ name, system, status, error, backups, lastBackup }) => {
+    const health = status ? healthCell(status) : (error?.code ?? 'unknown');
+    const state = withStatus ? [health, status?.version ?? '-', status?.leader ?? '-'] : [];
+    const age = lastBackup ? ageText(lastBackup.manifest.created, now) : 'never';
+    return { cells: [name, system, ...state, backups, age] };
+  });
+  return { id: 'clusters', title: '', noun: ['cluster', 'clusters'], columns, rows };
 }
 
-function health(status: ClusterStatus | undefined, error: ClusterDocument['error']): string {
-  if (status === undefined) return error?.code ?? 'unknown';
-  const { health, quorum } = status;
-  const words = { healthy: 'healthy', degraded: 'DEGRADED', noLeader: 'NO LEADER' }[health];
-  return quorum === undefined ? words : `${words} (${quorum.alive}/${quorum.total} voters)`;
+function healthCell({ health, quorum }: ClusterStatus): string {
+  const { word, tone } = HEALTH[health];
+  const voters = quorum ? ` (${quorum.alive}/${quorum.total} voters)` : '';
+  return (tone === 'good' ? word : word.toUpperCase()) + voters;
 }

@@ -7,7 +7,7 @@ import { clusterNamed, refuseLeftOut } from '../configuration';
 import { listHosted } from '../hosted';
 import type { HostedList } from '../hosted';
 import type { VaultProblem } from '../../core/ports';
-import { hostedTable } from '../hostedText';
+import { hostedTable } from '../../sheets/hosted';
 import { policyFacts } from '../policyFacts';
 import type { WithCli, Cli } from '../cli';
 import { wholeNumber } from './activities';
@@ -155,7 +155,7 @@ function tellHosted(cli: Cli, { config, system, backups = [], warnings = [], err
   for (const warning of warnings) out.warn(warning);
   if (backups.length === 0) return;
   const table = hostedTable(backups, { group, wide: false }, cli.services.clock.now());
-  out.text(`\nBackups of ${where}:\n${table}`);
+  out.text(`\nBackups of ${where}:\n${out.sheetText({ tables: [table] })}`);
 }
 
 function hostedDocument({ config, backups = [], warnings = [], error }: HostedList) {

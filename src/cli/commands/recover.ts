@@ -7,7 +7,7 @@ import { cliErrors } from '../cliErrors';
 import { clusterNamed } from '../configuration';
 import { ask, confirmByTyping, needConfirmation } from '../prompt';
 import { fromVariable, resolved } from '../secrets';
-import { wrapped } from '../../text/terminal';
+import { RECOVERY_VERDICTS, answerFlag, recoverySteps } from '../../sheets/recovery';
 
 interface Options {
   step?: string;
@@ -42,7 +42,7 @@ export function recoverCommand(program: Command, withCli: WithCli): void {
         const before = await operations.recovery({ cluster }, context);
         if (id === undefined) {
           out.document({ cluster: name, recovery: before });
-          out.text(recoveryText(before));
+          printRecovery(cli, before);
           return;
         }
         const step = stepNamed(before, id);
@@ -52,7 +52,7 @@ export function recoverCommand(program: Command, withCli: WithCli): void {
         await confirmByTyping(cli, yes, `${warning}Type ${name} to confirm: `, name);
         const recovery = await operations.recover({ cluster, step: id, answers }, context);
         out.document({ cluster: name, taken: id, recovery });
-        out.text(recoveryText(recovery));
+        printRecovery(cli, recovery);
       }),
     );
 }
@@ -121,7 +121,7 @@ async function answersOf(
       if (optional === true) continue;
       throw cliErrors.usage({
         message: `Step "${id}" asks: ${title}.`,
-        next: `Add --answer${secret === true ? '-env' : ''} ${exampleAnswer(question)}.`,
+        next: `Add ${answerFlag(question)}.`,
       });
     }
     if (options !== undefined && !options.some((option) => option.value === text)) {
@@ -147,54 +147,10 @@ async function askFor(cli: Cli, question: RecoveryQuestion): Promise<string | un
   return answer;
 }
 
-const STATES = {
-  done: 'done',
-  next: 'NEXT',
-  waiting: 'waiting',
-  optional: 'optional',
-  blocked: 'BLOCKED',
-} as const;
-const HEALTH = { healthy: 'healthy', degraded: 'DEGRADED', lost: 'QUORUM LOST' } as const;
-const WIDTH = 80;
-const INDENT = 6;
-
-/** The walk back from lost quorum for people, each step with the commands that do the same. */
-export function recoveryText({ summary, state, steps }: Recovery): string {
-  const width = Math.max(...Object.values(STATES).map((word) => word.length));
-  const parts = steps.map((step, i) =>
-    [
-      `${String(i + 1).padStart(2)}.  ${STATES[step.state].padEnd(width)}  ${step.title}  (${step.id})`,
-      ...details(step),
-      '',
-    ].join('\n'),
-  );
-  return `${HEALTH[state]}: ${summary}\n\n${parts.join('\n')}`;
-}
-
-/** `address=10.0.0.1`, as `--answer` takes it; of a secret the variable is named. */
-export function exampleAnswer({ field, value, options, secret }: RecoveryQuestion): string {
-  if (secret === true) return `${field}=VARIABLE`;
-  return `${field}=${value || (options?.map((option) => option.value).join('|') ?? 'VALUE')}`;
-}
-
-function details(step: RecoveryStep): string[] {
-  const { detail, reason, destructive, consequence, facts = [], questions = [] } = step;
-  const options = (known: { value: string }[] | undefined) =>
-    known === undefined ? '' : ` (${known.map(({ value }) => value).join(', ')})`;
-  return [
-    ...wrapped(detail, WIDTH, INDENT),
-    ...(reason === undefined ? [] : wrapped(`Why: ${reason}`, WIDTH, INDENT)),
-    ...(destructive ? wrapped(`DESTRUCTIVE: ${consequence ?? ''}`, WIDTH, INDENT) : []),
-    ...(step.automatic ? [] : wrapped('Do this by hand.', WIDTH, INDENT)),
-    ...facts.flatMap(([name, value]) => wrapped(`${name}: ${value}`, WIDTH, INDENT)),
-    ...questions.flatMap((question) => {
-      const option = question.secret === true ? '--answer-env' : '--answer';
-      const text = `Asks: ${question.title}${options(question.options)}: ${option} ${exampleAnswer(question)}`;
-      return wrapped(text, WIDTH, INDENT);
-    }),
-    // Not wrapped: they are there to be copied.
-    ...step.commands.map((command) => `${' '.repeat(INDENT)}$ ${command}`),
-  ];
+function printRecovery({ out }: Cli, recovery: Recovery): void {
+  const state = { ...RECOVERY_VERDICTS[recovery.state], title: recovery.summary };
+  const notices = [state, ...recoverySteps(recovery)];
+  out.text(notices.map((verdict) => out.sheetText({ verdict })).join('\n'));
 }
 
 export function resumeCommand(program: Command, withCli: WithCli): void {

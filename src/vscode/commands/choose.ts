@@ -7,10 +7,9 @@ import type { PickItem } from '../pickRows';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupTitle, verificationText } from '../tree/backupItem';
-import { healthText } from '../tree/clusterItem';
-import { hostedLabel } from '../tree/hostedItem';
-import { hostedFacts } from '../tree/hostedNodes';
-import { hostedState } from '../../app/messages/hostedMessages';
+import { healthText } from '../../sheets/cluster';
+import { hostedRow } from '../../sheets/hosted';
+import { rowFacts } from '../../sheets/row';
 import { kindText, timeText } from '../text';
 import * as vscode from 'vscode';
 import { ageText, bytesText } from '../../text/figures';
@@ -215,17 +214,11 @@ async function hostedPicks(services: Services, entry: ClusterEntry, fit: HostedF
       message: `None of the ${backups.length} backups on the platform of "${entry.config.name}" can be used for this.`,
     });
   }
+  const now = new Date();
   return fitting.map((hosted) => {
-    const label = hostedLabel({ entry, hosted });
-    const id = label === hosted.name ? undefined : hosted.id;
-    return {
-      icon: hostedState(hosted).icon,
-      label,
-      description: [hosted.group, ...hostedFacts(hosted, new Date()), id]
-        .filter((fact) => fact !== undefined)
-        .join(' · '),
-      hosted,
-    };
+    const { title, facts, icon = 'warning' } = hostedRow({ entry, hosted }, now);
+    const description = rowFacts({ words: [hosted.group], facts }, now).join(' · ');
+    return { icon, label: title, description, hosted };
   });
 }
 

@@ -7,7 +7,7 @@ import { settings } from '../../ids';
 import { changeConfigText } from '../configText';
 import type { Services } from '../services';
 import { runSchedulesHere } from '../settings';
-import type { ErrorNode, ProblemNode } from '../tree/nodes';
+import type { ProblemNode } from '../tree/nodes';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
 
@@ -82,7 +82,7 @@ export async function startSchedules({ ui }: Services): Promise<void> {
 /** Reads everything anew: the configuration, the vaults, each cluster's health. Also the retry of an error. */
 export async function refreshClusters(
   services: Services,
-  argument?: ClusterArgument | ErrorNode,
+  argument?: ClusterArgument,
 ): Promise<void> {
   if (argument?.entry !== undefined) {
     await services.store.refreshBackups();

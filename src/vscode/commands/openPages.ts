@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { coreErrors } from '../../core/errors';
 import { commands, views } from '../../ids';
-import { NOT_RUNNING, worstFirst } from '../clusterState';
+import { NOT_RUNNING, worstFirst } from '../../sheets/clusterState';
 import { showPolicy } from '../panels/policyPanel';
 import { showRecovery } from '../panels/recoveryPanel';
 import { showRetention } from '../panels/retentionPanel';

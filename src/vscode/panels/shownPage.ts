@@ -4,11 +4,19 @@ import type { ProblemShown } from '../../app/messages/problemShown';
 import type { Services } from '../services';
 import { openPage } from './webviewPage';
 import type { Screen } from './webviewPage';
+import type { Sheet } from '../../core/sheet';
 
 /** What pages tell whatever they are about: what goes on, and what came of it where it failed. */
 export interface Going {
   busy?: unknown;
   problem?: ProblemShown;
+}
+
+/** What the page `sheet` sends: `ready`, `answer`, or the ID of an action. */
+export interface SheetRequest {
+  type: string;
+  on?: string;
+  value?: string | boolean;
 }
 
 /** A page that is told as a whole what to show, again with each change of it. */
@@ -22,16 +30,18 @@ export class ShownPage<Shown extends Going> {
    *
    * @param options.about begins what the log has of it: "Policy of prod"
    * @param options.shown what it shows at first
+   * @param options.sheet what the page is sent instead of `shown`
    * @param options.once what came of the last thing that went on: not told any more when the next begins
    * @param options.receive what the page asks for, unparsed
    */
   constructor(
     private readonly services: Pick<Services, 'context' | 'log'>,
-    private readonly options: {
+    readonly options: {
       screen: Screen;
       title: string;
       about: string;
       shown: Shown;
+      sheet?: (shown: Shown) => Sheet;
       once: readonly (keyof Shown)[];
       receive: (request: unknown) => void;
       onClose: () => void;
@@ -99,7 +109,8 @@ export class ShownPage<Shown extends Going> {
 
   post(): void {
     if (this.#isClosed) return;
+    const { screen: type, sheet } = this.options;
     // Lost while the page is hidden: it asks with `ready` when it comes back.
-    void this.#panel.webview.postMessage({ type: this.options.screen, shown: this.#shown });
+    void this.#panel.webview.postMessage({ type, shown: sheet?.(this.#shown) ?? this.#shown });
   }
 }

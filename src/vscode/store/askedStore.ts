@@ -1,11 +1,10 @@
-import * as vscode from 'vscode';
 import type { ResolvedCluster } from '../../app/resolvedCluster';
-import type { OperationsClient } from '../../app/workers/operationsClient';
 import { toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { ContentsGroup, HostedListing } from '../../core/model';
 import type { SecretStore } from '../secretStorage';
 import type { ClusterEntry, ClusterStore } from './clusterStore';
+import { Observable } from './observable';
 
 /** What is known of something a cluster is asked for. */
 export interface Asked {
@@ -19,8 +18,6 @@ export interface Asked {
 interface Known<T> {
   /** What was said last is kept when it could not be asked again. */
   state: Asked & Partial<T>;
-  /** Asked at least once, whatever came. */
-  asked: boolean;
   /** Ids of the rows of the tree that show it and are open. */
   open: Set<string>;
   running?: Promise<void> | undefined;
@@ -30,22 +27,19 @@ interface Known<T> {
  * Something that clusters are asked for when a row of the tree that shows it is opened, and again whenever their
  * health is asked; never while none is open.
  */
-export abstract class AskedStore<T extends object> implements vscode.Disposable {
-  readonly #changed = new vscode.EventEmitter<ClusterEntry>();
-  readonly onDidChange = this.#changed.event;
+export class AskedStore<T extends object> extends Observable<ClusterEntry> {
   readonly #known = new Map<string, Known<T>>();
-  readonly #subscription: vscode.Disposable;
 
   constructor(
     private readonly store: Pick<ClusterStore, 'resolve' | 'onDidCheck'>,
     private readonly secrets: Pick<SecretStore, 'stored'>,
+    private readonly ask: (cluster: ResolvedCluster) => Promise<T>,
   ) {
-    this.#subscription = store.onDidCheck((entry) => {
-      if (this.#of(entry).open.size > 0) void this.refresh(entry);
-    });
+    super();
+    this.subscriptions.push(
+      store.onDidCheck((entry) => this.#of(entry).open.size > 0 && this.refresh(entry)),
+    );
   }
-
-  protected abstract ask(cluster: ResolvedCluster): Promise<T>;
 
   of(entry: ClusterEntry): Asked & Partial<T> {
     return this.#of(entry).state;
@@ -55,14 +49,11 @@ export abstract class AskedStore<T extends object> implements vscode.Disposable 
   open(entry: ClusterEntry, row: string): void {
     const known = this.#of(entry);
     known.open.add(row);
-    if (!known.asked) void this.refresh(entry);
+    if (!known.state.answered && !known.state.error) void this.refresh(entry);
   }
 
-  /** A row was closed; without one, all of the cluster's. */
-  close(entry: ClusterEntry, row?: string): void {
-    const { open } = this.#of(entry);
-    if (row === undefined) open.clear();
-    else open.delete(row);
+  close(entry: ClusterEntry, row: string): void {
+    this.#of(entry).open.delete(row);
   }
 
   /** Asks the cluster. Never rejects; joins a question that is under way. */
@@ -84,8 +75,7 @@ export abstract class AskedStore<T extends object> implements vscode.Disposable 
       state.error = toErrorInfo(error);
     }
     state.asking = false;
-    known.asked = true;
-    this.#changed.fire(entry);
+    this.changed.fire(entry);
   }
 
   #of({ key, config }: ClusterEntry): Known<T> {
@@ -93,55 +83,16 @@ export abstract class AskedStore<T extends object> implements vscode.Disposable 
     const id = `${key}#${JSON.stringify(config.connection)}`;
     let known = this.#known.get(id);
     if (known === undefined) {
-      known = { state: { asking: false } as Asked & Partial<T>, asked: false, open: new Set() };
+      known = { state: { asking: false } as Asked & Partial<T>, open: new Set() };
       this.#known.set(id, known);
     }
     return known;
   }
-
-  dispose(): void {
-    this.#subscription.dispose();
-    this.#changed.dispose();
-  }
 }
 
-interface Answer {
-  /** What the cluster said last; kept when it could not be asked again. */
-  groups: ContentsGroup[];
-}
+/** The objects of clusters. */
+export type ContentsStore = AskedStore<{ groups: ContentsGroup[] }>;
 
-/** What is known of a cluster's objects. */
-export type Contents = Asked & Partial<Answer>;
-
-/** The objects of clusters, for the tree. */
-export class ContentsStore extends AskedStore<Answer> {
-  constructor(
-    private readonly client: Pick<OperationsClient, 'call'>,
-    store: Pick<ClusterStore, 'resolve' | 'onDidCheck'>,
-    secrets: Pick<SecretStore, 'stored'>,
-  ) {
-    super(store, secrets);
-  }
-
-  protected async ask(cluster: ResolvedCluster): Promise<Answer> {
-    return { groups: await this.client.call('contents', { cluster }) };
-  }
-}
-
-/** What is known of the backups that lie on a platform. */
+/** The backups on platforms. */
+export type HostedStore = AskedStore<HostedListing>;
 export type Hosted = Asked & Partial<HostedListing>;
-
-/** Backups that platforms keep themselves, for the tree. */
-export class HostedStore extends AskedStore<HostedListing> {
-  constructor(
-    private readonly client: Pick<OperationsClient, 'call'>,
-    store: Pick<ClusterStore, 'resolve' | 'onDidCheck'>,
-    secrets: Pick<SecretStore, 'stored'>,
-  ) {
-    super(store, secrets);
-  }
-
-  protected async ask(cluster: ResolvedCluster): Promise<HostedListing> {
-    return this.client.call('listHosted', { cluster });
-  }
-}

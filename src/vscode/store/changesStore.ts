@@ -1,9 +1,10 @@
-import * as vscode from 'vscode';
+import type * as vscode from 'vscode';
 import type { OperationsClient } from '../../app/workers/operationsClient';
 import type { Differences, Backup } from '../../core/model';
 import { toErrorInfo } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { ClusterEntry } from './clusterStore';
+import { Observable } from './observable';
 
 /** Backups of a cluster that are compared: the newest, as long as they are read in a moment. */
 const NEWEST = 10;
@@ -18,9 +19,7 @@ type Pair = readonly [after: Backup, before: Backup];
  * How each backup differs from the one before it, for the tree. Worked out in a process of its own once somebody looks at
  * the backups, and remembered: neither of the two will change.
  */
-export class ChangesStore implements vscode.Disposable {
-  readonly #changed = new vscode.EventEmitter<ClusterEntry>();
-  readonly onDidChange = this.#changed.event;
+export class ChangesStore extends Observable<ClusterEntry> {
   readonly #running = new Map<string, { stop: AbortController; done: Promise<void> }>();
   /** What could not be compared is not tried again in this window. */
   readonly #tried = new Set<string>();
@@ -31,7 +30,10 @@ export class ChangesStore implements vscode.Disposable {
     private readonly memory: vscode.Memento,
     private readonly log: Pick<vscode.LogOutputChannel, 'debug'>,
     private readonly decryptionOf: (entry: ClusterEntry) => Promise<DecryptionSecrets>,
-  ) {}
+  ) {
+    super();
+    this.subscriptions.push({ dispose: () => this.keep([]) });
+  }
 
   /** Undefined where that is not known, or not yet. */
   of(entry: ClusterEntry, { manifest: { id } }: Backup): Differences | undefined {
@@ -81,7 +83,7 @@ export class ChangesStore implements vscode.Disposable {
       });
       const all = [...Object.entries(this.#known), ...found].slice(-KEPT);
       await this.memory.update(KEY, Object.fromEntries(all));
-      this.#changed.fire(entry);
+      this.changed.fire(entry);
     } catch (error) {
       this.log.debug(`${entry.config.name}: backups not compared: ${toErrorInfo(error).message}`);
     }
@@ -89,11 +91,6 @@ export class ChangesStore implements vscode.Disposable {
 
   get #known(): Readonly<Record<string, Differences>> {
     return this.memory.get(KEY, {});
-  }
-
-  dispose(): void {
-    for (const { stop } of this.#running.values()) stop.abort();
-    this.#changed.dispose();
   }
 }
 

@@ -13,8 +13,7 @@ import { entryOf, isSameCluster } from './clusterEntry';
 import type { ClusterEntry } from './clusterEntry';
 import { configFiles, readClusters, watchConfigFiles } from './configurations';
 import type { FileProblem } from './configurations';
-import { OpenVaults } from './openVaults';
-import { tidyVaults } from './tidyVaults';
+import { Observable } from './observable';
 
 export type { ClusterEntry } from './clusterEntry';
 
@@ -26,11 +25,9 @@ export type StoreState = 'loading' | 'empty' | 'untrusted' | 'ready';
 /**
  * The clusters of all configuration files, their health and their backups. It changes first, the views
  * listen. Nothing is read while the workspace is not trusted.
+ * Fires with the entry that changed, or undefined for all.
  */
-export class ClusterStore {
-  readonly #changed = new vscode.EventEmitter<ClusterEntry | undefined>();
-  /** Fires with the entry that changed, or undefined for all. */
-  readonly onDidChange = this.#changed.event;
+export class ClusterStore extends Observable<ClusterEntry | undefined> {
   readonly #checked = new vscode.EventEmitter<ClusterEntry>();
   /** Fires with each cluster whose health was asked, whatever it said. */
   readonly onDidCheck = this.#checked.event;
@@ -39,12 +36,11 @@ export class ClusterStore {
   #problems: FileProblem[] = [];
   #state: StoreState = 'loading';
   #isSeen = false;
-  readonly #vaults: OpenVaults;
-  readonly #disposables: { dispose(): unknown }[] = [];
+  /** By their folder: each vault is opened once, and watched. */
+  readonly #vaults = new Map<string, { vault: FolderVault; watcher: { dispose(): void } }>();
   #loading: Promise<void> | undefined;
   /** One that begins when the one that runs has ended; all who ask meanwhile share it. */
   #next: Promise<void> | undefined;
-  #tidyTimer: NodeJS.Timeout | undefined;
   #listings = 0;
   /** Which listing an entry's backups are from. */
   readonly #listedBy = new WeakMap<ClusterEntry, number>();
@@ -58,11 +54,12 @@ export class ClusterStore {
     private readonly log: vscode.LogOutputChannel,
     private readonly env: Readonly<Record<string, string | undefined>>,
   ) {
+    super();
     this.folders = userFolders(env);
-    this.#vaults = new OpenVaults(log, () => void this.#vaultChanged());
     const reload = () => void this.reload();
-    this.#disposables.push(
-      this.#changed,
+    this.subscriptions.push(
+      { dispose: () => this.#closeVaults([]) },
+      { dispose: () => void this.#watchers?.dispose() },
       this.#checked,
       vscode.workspace.onDidGrantWorkspaceTrust(reload),
       vscode.workspace.onDidChangeWorkspaceFolders(reload),
@@ -132,7 +129,7 @@ export class ClusterStore {
       .filter((entry) => entry !== undefined);
     this.#entries = entries;
     this.#problems = problems;
-    this.#vaults.watch(new Set(entries.map(({ config }) => config.vault)), parts);
+    this.#closeVaults(entries);
     this.#set(entries.length + problems.length === 0 ? 'empty' : 'ready');
     await this.refreshBackups();
     void this.#tidyVaults();
@@ -147,7 +144,7 @@ export class ClusterStore {
     // The configuration was read anew meanwhile: the entries are others now, maybe with lists from before.
     if (entries !== this.#entries) return this.refreshBackups();
     // Each by itself: while a whole tree is drawn anew, what is called on a row reaches nobody.
-    for (const entry of this.#entries) this.#changed.fire(entry);
+    for (const entry of this.#entries) this.changed.fire(entry);
   }
 
   /** @param listing one that was begun later and was faster is not overwritten with what was there before it */
@@ -190,7 +187,7 @@ export class ClusterStore {
       if (this.#listedBy.get(entry) !== listing) return;
       entry.backups = copies.backups;
       entry.copiesAt = copies.at;
-      this.#changed.fire(entry);
+      this.changed.fire(entry);
     } catch (error) {
       this.log.warn(`Copies of ${name}: ${toErrorInfo(error).message}`);
     }
@@ -205,7 +202,7 @@ export class ClusterStore {
         // The configuration may have been read anew meanwhile: the answer belongs to the row that is shown.
         const shown = this.#entries.find((other) => isSameCluster(other, entry)) ?? entry;
         shown.health = health;
-        this.#changed.fire(shown);
+        this.changed.fire(shown);
         this.#checked.fire(shown);
       }),
     );
@@ -230,7 +227,21 @@ export class ClusterStore {
   }
 
   async vaultOf(entry: ClusterEntry): Promise<FolderVault> {
-    return this.#vaults.of(entry.config.vault, await late());
+    const { openFolderVault, vaultOptions } = await late();
+    const folder = entry.config.vault;
+    const known = this.#vaults.get(folder);
+    if (known !== undefined) return known.vault;
+    const vault = openFolderVault(vaultOptions(folder, this.log));
+    this.#vaults.set(folder, { vault, watcher: vault.watch(() => void this.#vaultChanged()) });
+    return vault;
+  }
+
+  #closeVaults(except: readonly ClusterEntry[]): void {
+    for (const [folder, { watcher }] of this.#vaults) {
+      if (except.some(({ config }) => config.vault === folder)) continue;
+      watcher.dispose();
+      this.#vaults.delete(folder);
+    }
   }
 
   /** The entry that a backup belongs to. */
@@ -245,24 +256,29 @@ export class ClusterStore {
   async #vaultChanged(): Promise<void> {
     await this.refreshBackups();
     // A file that is still being copied in is looked at once it rests.
-    clearTimeout(this.#tidyTimer);
-    this.#tidyTimer = setTimeout(() => void this.#tidyVaults(), 3_000);
+    clearTimeout(this.timer);
+    this.timer = setTimeout(() => void this.#tidyVaults(), 3_000);
   }
 
-  #tidyVaults(): Promise<void> {
-    const clusters = this.#entries.map(({ config }) => config);
-    return tidyVaults(clusters, this.client, this.log, () => this.refreshBackups());
+  /** Imports files that were dropped into the vaults, and cleans up after crashes. */
+  async #tidyVaults(): Promise<void> {
+    const { client, log, entries } = this;
+    for (const vault of new Set(entries.map(({ config }) => config.vault))) {
+      const own = entries.filter(({ config }) => config.vault === vault);
+      const clusters = own.map(({ config: { name, system } }) => ({ name, system }));
+      try {
+        const { adopted, removed } = await client.call('tidyVault', { vault, clusters });
+        for (const path of adopted) log.info(`Imported ${path}.`);
+        for (const path of removed) log.info(`Removed a file that a crash left behind: ${path}.`);
+        if (adopted.length > 0) await this.refreshBackups();
+      } catch (error) {
+        log.warn(`Cleaning up ${vault}: ${toErrorInfo(error).message}`);
+      }
+    }
   }
 
   #set(state: StoreState): void {
     this.#state = state;
-    this.#changed.fire(undefined);
-  }
-
-  dispose(): void {
-    clearTimeout(this.#tidyTimer);
-    this.#vaults.dispose();
-    this.#watchers?.dispose();
-    for (const d of this.#disposables) d.dispose();
+    this.changed.fire(undefined);
   }
 }

@@ -1,20 +1,18 @@
-import * as vscode from 'vscode';
+import type * as vscode from 'vscode';
 import { toErrorInfo } from '../../core/errors';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
 import { prunesOnPlatform } from '../prunes';
 import type { ClusterStore, ClusterEntry } from './clusterStore';
 import type { OperationsClient } from '../../app/workers/operationsClient';
 import type { SecretStore } from '../secretStorage';
+import { Observable } from './observable';
 
 /**
  * Backups that lie with the platforms, as a policy sees them: asked for with each look at the cluster's health, and only
  * where a policy says when they are made.
  */
-export class HostedPolicyBackups implements vscode.Disposable {
-  readonly #changed = new vscode.EventEmitter<ClusterEntry>();
-  readonly onDidChange = this.#changed.event;
+export class HostedPolicyBackups extends Observable<ClusterEntry> {
   readonly #known = new WeakMap<ClusterEntry, readonly PolicyBackup[]>();
-  readonly #subscription: vscode.Disposable;
 
   constructor(
     private readonly services: {
@@ -24,7 +22,8 @@ export class HostedPolicyBackups implements vscode.Disposable {
       log: vscode.LogOutputChannel;
     },
   ) {
-    this.#subscription = services.store.onDidCheck((entry) => void this.#ask(entry));
+    super();
+    this.subscriptions.push(services.store.onDidCheck((entry) => this.#ask(entry)));
   }
 
   /** Undefined where the platform was not asked, or did not answer yet. */
@@ -45,11 +44,6 @@ export class HostedPolicyBackups implements vscode.Disposable {
       // What was said last counts on: a platform that does not answer shows as such.
       log.debug(`Backups of ${name} for its policy: ${toErrorInfo(error).message}`);
     }
-    this.#changed.fire(entry);
-  }
-
-  dispose(): void {
-    this.#subscription.dispose();
-    this.#changed.dispose();
+    this.changed.fire(entry);
   }
 }

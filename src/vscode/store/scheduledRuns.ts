@@ -1,74 +1,53 @@
-import * as vscode from 'vscode';
 import type { Activity, ActivityStore } from '../../core/operations/activity';
+import { Observable } from './observable';
 
 /** A run writes its progress often; the journal is not read anew for each line. */
 const REST_MS = 1_000;
 
-/** The last scheduled backup of each cluster, as the journal tells it: whoever ran it, in whatever window. */
-export class ScheduledRuns implements vscode.Disposable {
-  readonly #changed = new vscode.EventEmitter<void>();
-  /** Fires when another run is the last one of a cluster. */
-  readonly onDidChange = this.#changed.event;
-  readonly #watcher: { dispose(): void };
-  #last = new Map<string, Activity>();
-  /** The last of each cluster that went well. */
-  #good = new Map<string, Activity>();
-  #running = new Set<string>();
-  #timer: NodeJS.Timeout | undefined;
+/**
+ * The last scheduled backup of each cluster, as the journal tells it: whoever ran it, in whatever window.
+ * Fires when a run starts or ends.
+ */
+export class ScheduledRuns extends Observable {
+  /** Newest first. */
+  #runs: Activity[] = [];
 
   constructor(private readonly journal: Pick<ActivityStore, 'list' | 'watch'>) {
-    this.#watcher = journal.watch(() => {
-      this.#timer ??= setTimeout(() => {
-        this.#timer = undefined;
+    super();
+    const watcher = journal.watch(() => {
+      this.timer ??= setTimeout(() => {
+        this.timer = undefined;
         void this.refresh();
       }, REST_MS);
     });
+    this.subscriptions.push(watcher);
   }
 
   /** The last one of a cluster that has ended, and was not cancelled. */
   of(cluster: string): Activity | undefined {
-    return this.#last.get(cluster);
+    return this.#runsOf(cluster).find(({ state }) => state !== 'running' && state !== 'cancelled');
   }
 
   /** The last one of a cluster that went well: all since then have failed. */
   lastGood(cluster: string): Activity | undefined {
-    return this.#good.get(cluster);
+    return this.#runsOf(cluster).find(({ state }) => state === 'done');
   }
 
   /** Whether one of a cluster runs now. */
   isRunning(cluster: string): boolean {
-    return this.#running.has(cluster);
+    return this.#runsOf(cluster).some(({ state }) => state === 'running');
   }
 
   /** Reads the journal. Never rejects: without one, nothing is known. */
   async refresh(): Promise<void> {
     const activities = await this.journal.list().catch((): Activity[] => []);
-    const last = new Map<string, Activity>();
-    const good = new Map<string, Activity>();
-    const running = new Set<string>();
-    for (const activity of activities) {
-      const { cluster, kind, state, scheduled } = activity;
-      if (scheduled !== true || kind !== 'backup') continue;
-      if (state === 'running') running.add(cluster);
-      else if (state !== 'cancelled' && !last.has(cluster)) last.set(cluster, activity);
-      if (state === 'done' && !good.has(cluster)) good.set(cluster, activity);
-    }
-    const before = told(this.#last, this.#running);
-    const same = told(last, running) === before;
-    this.#last = last;
-    this.#good = good;
-    this.#running = running;
-    if (!same) this.#changed.fire();
+    const states = () => this.#runs.map(({ id, state }) => id + state).join();
+    const before = states();
+    this.#runs = activities.filter(({ scheduled, kind }) => scheduled && kind === 'backup');
+    if (states() !== before) this.changed.fire();
   }
 
-  dispose(): void {
-    clearTimeout(this.#timer);
-    this.#watcher.dispose();
-    this.#changed.dispose();
+  #runsOf(name: string): Activity[] {
+    return this.#runs.filter(({ cluster }) => cluster === name);
   }
-}
-
-function told(last: ReadonlyMap<string, Activity>, running: ReadonlySet<string>): string {
-  const ended = [...last].map(([name, { id, state }]) => [name, id, state]);
-  return JSON.stringify([ended, [...running]]);
 }

@@ -8,13 +8,14 @@ import type { LastRun, Standing } from '../../core/policy/standing';
 import { dueOf } from '../../core/schedule/planned';
 import { decide } from '../../core/retention/decide';
 import type { RetentionDecision } from '../../core/retention/decide';
-import { clusterState, hasFailed } from '../clusterState';
-import type { ClusterState, Idle } from '../clusterState';
+import { clusterState, hasFailed } from '../../sheets/clusterState';
+import type { ClusterState, Idle } from '../../sheets/clusterState';
 import { prunesOnPlatform } from '../prunes';
 import { runSchedules } from '../settings';
 import type { ClusterEntry, ClusterStore } from './clusterStore';
 import type { HostedPolicyBackups } from './hostedPolicyBackups';
 import type { ScheduledRuns } from './scheduledRuns';
+import { Observable } from './observable';
 
 /** A backup is missed without any file that changes: how often the clock is looked at. */
 const TICK_MS = 60_000;
@@ -28,31 +29,28 @@ interface Known {
   decisions?: ReadonlyMap<string, RetentionDecision>;
 }
 
-/** How the backups of each cluster stand under its policy, by now. */
-export class StandingStore implements vscode.Disposable {
-  readonly #changed = new vscode.EventEmitter<ClusterEntry | undefined>();
-  /** Fires with the entry whose state is another one; undefined: clusters came or went. */
-  readonly onDidChange = this.#changed.event;
+/**
+ * How the backups of each cluster stand under its policy, by now.
+ * Fires with the entry whose state is another one; undefined: clusters came or went.
+ */
+export class StandingStore extends Observable<ClusterEntry | undefined> {
   readonly #known = new WeakMap<ClusterEntry, Known>();
-  /** By the cluster's key: what was told last. */
-  readonly #told = new Map<string, string>();
-  readonly #timer: NodeJS.Timeout;
-  readonly #subscriptions: vscode.Disposable;
+  /** By the cluster's key: the state at the last event. */
+  readonly #reported = new Map<string, string>();
 
   constructor(
     private readonly store: Pick<ClusterStore, 'entries' | 'onDidChange'>,
     private readonly runs: Pick<ScheduledRuns, 'of' | 'isRunning' | 'onDidChange'>,
     private readonly hosted: Pick<HostedPolicyBackups, 'of' | 'onDidChange'>,
-    private readonly now: () => Date = () => new Date(),
   ) {
-    this.#subscriptions = vscode.Disposable.from(
+    super();
+    this.subscriptions.push(
       store.onDidChange((entry) => (entry === undefined ? this.#reset() : this.#look(entry))),
       runs.onDidChange(() => this.tick()),
       hosted.onDidChange((entry) => this.#look(entry)),
       vscode.workspace.onDidChangeConfiguration(() => this.tick()),
     );
-    this.#timer = setInterval(() => this.tick(), TICK_MS);
-    this.#timer.unref();
+    this.everyMinute(() => this.tick());
   }
 
   /** How a cluster stands. */
@@ -68,7 +66,7 @@ export class StandingStore implements vscode.Disposable {
     const known = this.#knownOf(entry);
     if (known === undefined) return undefined;
     known.decisions ??= new Map(
-      decide(policy, known.backups, this.now()).decisions.map((one) => [one.id, one]),
+      decide(policy, known.backups, new Date()).decisions.map((one) => [one.id, one]),
     );
     return known.decisions.get(id);
   }
@@ -79,18 +77,18 @@ export class StandingStore implements vscode.Disposable {
   }
 
   #reset(): void {
-    this.#told.clear();
-    for (const entry of this.store.entries) this.#told.set(entry.key, this.#text(entry));
-    this.#changed.fire(undefined);
+    this.#reported.clear();
+    for (const entry of this.store.entries) this.#reported.set(entry.key, this.#text(entry));
+    this.changed.fire(undefined);
   }
 
   #look(entry: ClusterEntry): void {
     // Asked before the configuration was read anew: another entry stands in its place.
     if (!this.store.entries.includes(entry)) return;
     const text = this.#text(entry);
-    if (this.#told.get(entry.key) === text) return;
-    this.#told.set(entry.key, text);
-    this.#changed.fire(entry);
+    if (this.#reported.get(entry.key) === text) return;
+    this.#reported.set(entry.key, text);
+    this.changed.fire(entry);
   }
 
   #text(entry: ClusterEntry): string {
@@ -100,11 +98,11 @@ export class StandingStore implements vscode.Disposable {
   #knownOf(entry: ClusterEntry): Known | undefined {
     const { policy, vault, name } = entry.config;
     const isHosted = prunesOnPlatform(entry);
-    const lies = entry.listed === true && entry.vaultError === undefined;
-    const source = isHosted ? this.hosted.of(entry) : lies ? entry.backups : undefined;
+    const isListed = entry.listed === true && entry.vaultError === undefined;
+    const source = isHosted ? this.hosted.of(entry) : isListed ? entry.backups : undefined;
     if (source === undefined) return undefined;
-    const now = this.now();
-    const run = this.#lastRun(entry);
+    const now = new Date();
+    const run = policy && this.runs.of(name);
     const running = this.runs.isRunning(name);
     const isHere = runSchedules();
     const minute = Math.floor(now.getTime() / TICK_MS);
@@ -121,16 +119,6 @@ export class StandingStore implements vscode.Disposable {
       this.#known.set(entry, known);
     }
     return known;
-  }
-
-  #lastRun({ config }: ClusterEntry): Activity | undefined {
-    return config.policy === undefined ? undefined : this.runs.of(config.name);
-  }
-
-  dispose(): void {
-    clearInterval(this.#timer);
-    this.#subscriptions.dispose();
-    this.#changed.dispose();
   }
 }
 

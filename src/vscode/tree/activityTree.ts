@@ -6,10 +6,11 @@ import { samePath } from '../../core/paths';
 import type { ProgressUpdate } from '../../core/ports';
 import { progressText } from '../progressText';
 import type { ClusterStore } from '../store/clusterStore';
-import { formatted, markdownTable, timeText } from '../text';
-import { tooltip } from '../tooltip';
 import { contextValue } from './nodes';
-import { ageText, spanText } from '../../text/figures';
+import { spanText } from '../../text/figures';
+import { Observable } from '../store/observable';
+import type { RowSheet } from '../../sheets/row';
+import { sheetItem } from '../renderSheet';
 
 export interface ActivityNode {
   kind: 'activity';
@@ -18,16 +19,14 @@ export interface ActivityNode {
 
 /** How often running activities of other windows are looked at. */
 const POLL_MS = 2_000;
-/** Ages are told by the minute. */
-const TICK_MS = 60_000;
 
-const ICONS: Record<Activity['state'], [string, string?]> = {
-  running: ['sync~spin'],
-  done: ['pass', 'testing.iconPassed'],
-  failed: ['error', 'testing.iconFailed'],
-  refused: ['circle-slash', 'problemsWarningIcon.foreground'],
-  cancelled: ['circle-slash'],
-  interrupted: ['warning', 'problemsWarningIcon.foreground'],
+const ICONS: Record<Activity['state'], Pick<RowSheet, 'icon' | 'tone'>> = {
+  running: { icon: 'sync~spin' },
+  done: { icon: 'pass', tone: 'good' },
+  failed: { tone: 'bad' },
+  refused: { icon: 'circle-slash', tone: 'warning' },
+  cancelled: { icon: 'circle-slash' },
+  interrupted: { tone: 'warning' },
 };
 
 const TITLES: Record<Activity['kind'], string> = {
@@ -52,25 +51,21 @@ export function activityTitle({ kind, cluster }: Activity): string {
 }
 
 /** What runs and what ran, in this window and everywhere else that shares the journal. */
-export class ActivityTree implements vscode.TreeDataProvider<ActivityNode>, vscode.Disposable {
-  readonly #changed = new vscode.EventEmitter<undefined>();
-  readonly onDidChangeTreeData = this.#changed.event;
-  readonly #watcher: { dispose(): void };
+export class ActivityTree extends Observable<undefined> {
+  readonly onDidChangeTreeData = this.changed.event;
   readonly #own = new Map<string, { abort: AbortController; progress?: ProgressUpdate }>();
-  #poll: NodeJS.Timeout | undefined;
-  readonly #timer: NodeJS.Timeout;
 
   /** @param clusters of this window: what others did elsewhere is not told */
   constructor(
     private readonly journal: ActivityStore,
     private readonly clusters: Pick<ClusterStore, 'entries' | 'onDidChange' | 'configFiles'>,
   ) {
-    const watched = journal.watch(() => this.#changed.fire(undefined));
-    const configured = clusters.onDidChange((entry) => entry ?? this.#changed.fire(undefined));
-    this.#watcher = vscode.Disposable.from(watched, configured);
+    super();
+    const watched = journal.watch(() => this.changed.fire(undefined));
+    const configured = clusters.onDidChange((entry) => entry ?? this.changed.fire(undefined));
+    this.subscriptions.push(watched, configured);
     // Asks for nothing while the view is hidden.
-    this.#timer = setInterval(() => this.#changed.fire(undefined), TICK_MS);
-    this.#timer.unref();
+    this.everyMinute(() => this.changed.fire(undefined));
   }
 
   /** Makes an activity of this window cancellable from the view. */
@@ -78,7 +73,7 @@ export class ActivityTree implements vscode.TreeDataProvider<ActivityNode>, vsco
     this.#own.set(id, { abort });
     return new vscode.Disposable(() => {
       this.#own.delete(id);
-      this.#changed.fire(undefined);
+      this.changed.fire(undefined);
     });
   }
 
@@ -87,7 +82,7 @@ export class ActivityTree implements vscode.TreeDataProvider<ActivityNode>, vsco
     if (own === undefined) return;
     const phaseChanged = own.progress?.phase !== update.phase;
     own.progress = update;
-    if (phaseChanged) this.#changed.fire(undefined);
+    if (phaseChanged) this.changed.fire(undefined);
   }
 
   /** Runs in this window. */
@@ -104,78 +99,44 @@ export class ActivityTree implements vscode.TreeDataProvider<ActivityNode>, vsco
     const names = new Set(this.clusters.entries.map(({ config }) => config.name));
     const all = await this.journal.list();
     const activities = all.filter(({ id, cluster }) => names.has(cluster) || this.#own.has(id));
-    clearTimeout(this.#poll);
+    clearTimeout(this.timer);
     if (activities.some((a) => a.state === 'running')) {
-      this.#poll = setTimeout(() => this.#changed.fire(undefined), POLL_MS);
+      this.timer = setTimeout(() => this.changed.fire(undefined), POLL_MS);
     }
     return activities.map((activity) => ({ kind: 'activity', activity }));
   }
 
-  getTreeItem({ activity }: ActivityNode): vscode.TreeItem {
+  getTreeItem(node: ActivityNode): vscode.TreeItem {
     const now = new Date();
-    const { from } = activity;
+    const { activity } = node;
+    const { id, from, state, started, finished = now.toISOString(), error } = activity;
     const isHere = this.clusters.configFiles().some((file) => samePath(dirname(file), from ?? ''));
     // Another folder has a cluster of that name, too.
     const where = from === undefined || isHere ? '' : ` in ${basename(from)}`;
-    const title = activityTitle(activity) + where;
-    const item = new vscode.TreeItem(title);
-    item.id = `activity:${activity.id}`;
-    const own = this.#own.get(activity.id);
-    const progress = own?.progress ?? activity.progress;
-    const started = new Date(activity.started);
-    const seconds = (Date.parse(activity.finished ?? now.toISOString()) - started.getTime()) / 1000;
-    const facts =
-      activity.state === 'running'
-        ? [progress === undefined ? 'starting' : progressText(progress), spanText(seconds)]
-        : [activity.state, ageText(started, now), spanText(seconds)];
-    if (activity.scheduled === true) facts.push('scheduled');
-    if (activity.subject !== undefined) facts.push(activity.subject);
-    item.description = facts.join(' · ');
-    const [icon, color] = ICONS[activity.state];
-    item.iconPath = new vscode.ThemeIcon(
-      icon,
-      color === undefined ? undefined : new vscode.ThemeColor(color),
-    );
-    item.contextValue = contextValue('activity', {
-      running: activity.state === 'running',
-      own: own !== undefined,
-    });
-    item.tooltip = activityTooltip(activity, seconds);
-    item.accessibilityInformation = { label: `${title}, ${facts.join(', ')}` };
-    item.command = {
-      command: commands.showActivityLog,
-      title: 'Show Log',
-      arguments: [{ kind: 'activity', activity } satisfies ActivityNode],
+    const running = state === 'running';
+    const progress = this.#own.get(id)?.progress ?? activity.progress;
+    const interrupted = 'The run was interrupted: its process ended unexpectedly.';
+    const sheet: RowSheet = {
+      ...ICONS[state],
+      title: activityTitle(activity) + where,
+      facts: [
+        ['State', state, { row: !running || (progress ? progressText(progress) : 'starting') }],
+        ['Started', started, { as: 'time', row: !running }],
+        ['Duration', spanText((Date.parse(finished) - Date.parse(started)) / 1000), { row: true }],
+        ['Started by', activity.by],
+        ['Folder', from],
+        ['Reason', activity.scheduled && 'scheduled by the policy', { row: 'scheduled' }],
+        ['Subject', activity.subject, { row: true }],
+      ],
+      notices: [
+        error && { tone: 'bad', title: error.message, next: `${error.next} [${error.code}]` },
+        state === 'interrupted' && { tone: 'warning', title: interrupted },
+      ],
     };
-    return item;
+    return sheetItem(sheet, now, {
+      id: `activity:${id}`,
+      contextValue: contextValue('activity', { running, own: this.isOwn(id) }),
+      command: { command: commands.showActivityLog, title: 'Show Log', arguments: [node] },
+    });
   }
-
-  dispose(): void {
-    clearTimeout(this.#poll);
-    clearInterval(this.#timer);
-    this.#watcher.dispose();
-    this.#changed.dispose();
-  }
-}
-
-function activityTooltip(activity: Activity, seconds: number): vscode.MarkdownString {
-  const rows: [string, string][] = [
-    ['State', activity.state],
-    ['Started', timeText(activity.started)],
-    ['Duration', spanText(seconds)],
-    ['Started by', activity.by],
-    ...(activity.from === undefined ? [] : [['Folder', activity.from] satisfies [string, string]]),
-    ...(activity.scheduled === true
-      ? [['Reason', 'scheduled by the policy'] satisfies [string, string]]
-      : []),
-  ];
-  const lines = [formatted`**${activityTitle(activity)}**`, markdownTable(rows)];
-  if (activity.error !== undefined) {
-    const { message, next, code } = activity.error;
-    lines.push(formatted`${message}`, formatted`${next}`, formatted`${`[${code}]`}`);
-  }
-  if (activity.state === 'interrupted') {
-    lines.push(formatted`The run was interrupted: its process ended unexpectedly.`);
-  }
-  return tooltip(lines);
 }

@@ -4,14 +4,14 @@ import { placeText } from '../../core/copyAddress';
 import { copyState } from '../../core/copyText';
 import { lacksText, readLiveText } from '../../core/model';
 import type { Differences, Backup } from '../../core/model';
-import { backupCount, restoresFromVault, vaultWords } from '../vaultWords';
+import { restoresFromVault, vaultWords } from '../vaultWords';
 import { formatted, markdownTable, timeText } from '../text';
 import { tooltip } from '../tooltip';
 import { isCheckOverdue } from '../../core/schedule/checks';
 import { policyBackup } from '../../core/policy/policyBackup';
 import type { RetentionDecision } from '../../core/retention/decide';
 import { decisionRow, goesText } from './decisionWords';
-import type { BackupNode, BackupPageNode, BackupsNode } from './nodes';
+import type { BackupNode } from './nodes';
 import { contextValue } from './nodes';
 import { ageText, bytesText, countText, spanText } from '../../text/figures';
 
@@ -125,41 +125,6 @@ export function backupItem(
   if (backup.state === 'present') {
     item.command = { command: commands.openBackup, title: 'Open', arguments: [node] };
   }
-  return item;
-}
-
-/** The heading of a cluster's backups. */
-export function backupsItem({ entry }: BackupsNode, now: Date): vscode.TreeItem {
-  const [newest] = entry.backups;
-  // Also without any: what the editor has once shown as closed stays closed.
-  const heading = vaultWords(entry.definition)?.heading ?? 'Backups';
-  const item = new vscode.TreeItem(heading, vscode.TreeItemCollapsibleState.Expanded);
-  item.id = `backups:${entry.key}`;
-  item.description =
-    newest === undefined
-      ? backupCount(entry)
-      : `${entry.backups.length} · newest ${ageText(new Date(newest.manifest.created), now)}`;
-  item.iconPath = new vscode.ThemeIcon('archive');
-  item.contextValue = contextValue('backups', { restores: restoresFromVault(entry.definition) });
-  item.accessibilityInformation = {
-    label: `${heading} of ${entry.config.name}, ${item.description}`,
-  };
-  return item;
-}
-
-export function pageItem(node: BackupPageNode): vscode.TreeItem {
-  const { from, backups } = node;
-  const item = new vscode.TreeItem(
-    `${vaultWords(node.entry.definition)?.plural ?? 'Backups'} ${from + 1} to ${from + backups.length}`,
-    vscode.TreeItemCollapsibleState.Collapsed,
-  );
-  item.id = `page:${node.entry.key}:${from}`;
-  const newest = backups[0];
-  const oldest = backups.at(-1);
-  if (newest !== undefined && oldest !== undefined) {
-    item.description = `${timeText(oldest.manifest.created).slice(0, 10)} – ${timeText(newest.manifest.created).slice(0, 10)}`;
-  }
-  item.contextValue = 'backupPage';
   return item;
 }
 

@@ -1,59 +1,39 @@
 import * as vscode from 'vscode';
 import { placeText } from '../../core/copyAddress';
-import type { Backup } from '../../core/model';
+import { defined } from '../../core/defined';
+import { listed } from '../../core/sheet';
 import { commands } from '../../ids';
-import { NOT_RUNNING } from '../clusterState';
-import { HostedDecisions } from '../prunes';
-import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
+import { clusterWarnings } from '../../sheets/cluster';
+import { NOT_RUNNING } from '../../sheets/clusterState';
+import {
+  backupCount,
+  isUnknown,
+  restoresFromVault,
+  vaultTrouble,
+  vaultWords,
+} from '../../sheets/vault';
+import { ageText } from '../../text/figures';
+import { sheetItem } from '../renderSheet';
 import type { ContentsStore, HostedStore } from '../store/askedStore';
 import type { ChangesStore } from '../store/changesStore';
+import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
+import { Observable } from '../store/observable';
 import type { StandingStore } from '../store/standingStore';
-import { isUnknown, vaultTrouble } from '../vaultWords';
-import { backupItem, backupsItem, pageItem } from './backupItem';
-import { clusterItem, errorItem, noteItem, problemItem } from './clusterItem';
-import { contentsItem, groupItem } from './contentsItem';
-import { groupChildren, itemChildren } from './contentsNodes';
-import {
-  hostedHeadingItem,
-  hostedPageItem,
-  hostedPartItem,
-  hostedRestoreItem,
-  hostedGroupItem,
-  hostedItem,
-} from './hostedItem';
-import {
-  HOSTED_GROUP,
-  headingChildren,
-  hostedChildren,
-  hostedDetails,
-  hostedNodes,
-  restoreParts,
-} from './hostedNodes';
-import type {
-  BackupsNode,
-  ClusterNode,
-  ClusterTreeNode as Node,
-  GroupNode,
-  HostedGroupNode,
-} from './nodes';
+import { backupItem } from './backupItem';
+import { clusterItem } from './clusterItem';
+import { groupNode } from './contentsNodes';
+import { hostedGroupNode } from './hostedNodes';
+import { PAGE_SIZE, contextValue, errorNode, noteNode, paged } from './nodes';
+import type { BackupNode, ClusterNode, ClusterTreeNode as Node, SheetNode } from './nodes';
 
-/** Backups shown at once; older ones stand in pages of the same size. */
-export const PAGE_SIZE = 200;
+const { None, Collapsed, Expanded } = vscode.TreeItemCollapsibleState;
 
-/**
- * Clusters, and under each its objects, where the system can list them, the backups that its platform keeps, where it
- * keeps some, and those of the vault, newest first. The stores change, this follows.
- */
-export class ClusterTree implements vscode.TreeDataProvider<Node>, vscode.Disposable {
-  readonly #changed = new vscode.EventEmitter<Node | undefined>();
-  readonly onDidChangeTreeData = this.#changed.event;
+/** The clusters, and below each one its objects, its backups on the platform and those in the vault. */
+export class ClusterTree extends Observable<Node | undefined> {
+  readonly onDidChangeTreeData = this.onDidChange;
+  /** The nodes that the view has, by the key of their cluster: it recognises a node by its identity. */
   readonly #clusters = new Map<string, ClusterNode>();
-  /** By the cluster's key; the very nodes the view was given last. */
-  readonly #groups = new Map<string, GroupNode[]>();
-  readonly #hostedGroups = new Map<string, HostedGroupNode>();
-  readonly #backups = new Map<string, BackupsNode>();
-  readonly #decisions = new HostedDecisions();
-  readonly #subscriptions: vscode.Disposable;
+  readonly #headings = new Map<string, SheetNode[]>();
 
   constructor(
     private readonly store: ClusterStore,
@@ -62,120 +42,51 @@ export class ClusterTree implements vscode.TreeDataProvider<Node>, vscode.Dispos
     private readonly standings: StandingStore,
     private readonly changes?: ChangesStore,
   ) {
-    this.#subscriptions = vscode.Disposable.from(
-      changes?.onDidChange(({ key }) => {
-        const node = this.#backups.get(key) ?? this.#clusters.get(key);
-        if (node !== undefined) this.#changed.fire(node);
-      }) ?? new vscode.Disposable(() => undefined),
-      store.onDidChange((entry) => this.#changed.fire(entry && this.#clusters.get(entry.key))),
-      standings.onDidChange((entry) => {
-        const node = entry && this.#clusters.get(entry.key);
-        if (node !== undefined) this.#changed.fire(node);
-      }),
-      contents.onDidChange(({ key }) => {
-        for (const group of this.#groups.get(key) ?? []) this.#changed.fire(group);
-      }),
-      hosted.onDidChange(({ key }) => {
-        const group = this.#hostedGroups.get(key);
-        // Where nothing lies in a vault, the cluster's row tells of the newest backup there.
-        const inRow = group?.entry.definition.capabilities.storage === 'hosted';
-        const node = inRow ? this.#clusters.get(key) : group;
-        if (node !== undefined) this.#changed.fire(node);
+    super();
+    const redraw = (entry: ClusterEntry, kind?: SheetNode['kind']) =>
+      this.#nodesOf(entry, kind).forEach((node) => this.changed.fire(node));
+    this.subscriptions.push(
+      store.onDidChange((entry) => this.changed.fire(entry && this.#clusters.get(entry.key))),
+      standings.onDidChange((entry) => entry && redraw(entry)),
+      contents.onDidChange((entry) => redraw(entry, 'group')),
+      hosted.onDidChange((entry) => {
+        // Without backups in a vault, the cluster's row shows the newest backup on the platform.
+        const isInRow = entry.definition.capabilities.storage === 'hosted';
+        redraw(entry, isInRow ? undefined : 'hostedGroup');
       }),
     );
+    if (changes) this.subscriptions.push(changes.onDidChange((entry) => redraw(entry, 'backups')));
   }
 
   getTreeItem(node: Node): vscode.TreeItem {
     const now = new Date();
-    switch (node.kind) {
-      case 'cluster':
-        return clusterItem(
-          node,
-          now,
-          this.hosted.of(node.entry).backups,
-          this.standings.of(node.entry),
-        );
-      case 'backups':
-        return backupsItem(node, now);
-      case 'backup':
-        return backupItem(
-          node,
-          now,
-          this.standings.decisionOf(node.entry, node.backup.manifest.id),
-          this.changes?.of(node.entry, node.backup),
-        );
-      case 'backupPage':
-        return pageItem(node);
-      case 'group':
-        return groupItem(node, this.contents.of(node.entry));
-      case 'item':
-        return contentsItem(node);
-      case 'hostedGroup':
-        return hostedGroupItem(node, this.hosted.of(node.entry));
-      case 'hostedHeading':
-        return hostedHeadingItem(node, now);
-      case 'hostedPage':
-        return hostedPageItem(node);
-      case 'hosted':
-        return hostedItem(
-          node,
-          now,
-          this.#decisions.of(node.entry, this.hosted.of(node.entry), node.hosted.id, now),
-        );
-      case 'hostedPart':
-        return hostedPartItem(node);
-      case 'hostedRestore':
-        return hostedRestoreItem(node, now);
-      case 'error':
-        return errorItem(node);
-      case 'problem':
-        return problemItem(node);
-      case 'note':
-        return noteItem(node);
+    const { standings } = this;
+    if (node.kind === 'cluster') {
+      return clusterItem(node, now, this.hosted.of(node.entry).backups, standings.of(node.entry));
     }
+    if (node.kind === 'backup') {
+      const decision = standings.decisionOf(node.entry, node.backup.manifest.id);
+      return backupItem(node, now, decision, this.changes?.of(node.entry, node.backup));
+    }
+    const { kind, id, menu = kind, command, children } = node;
+    return sheetItem(node.sheet(now), now, {
+      ...defined({ id }),
+      ...(command && { command: { command, title: 'Open', arguments: [node] } }),
+      contextValue: menu,
+      // Also without backups: a row that the editor has once shown collapsed stays collapsed.
+      collapsibleState: kind === 'backups' ? Expanded : children ? Collapsed : None,
+    });
   }
 
   getChildren(node?: Node): Node[] {
-    switch (node?.kind) {
-      case undefined:
-        return this.#roots();
-      case 'cluster':
-        return this.#clusterChildren(node.entry);
-      case 'backups':
-        this.changes?.open(node.entry);
-        return node.entry.backups.length > 0
-          ? backupNodes(node.entry)
-          : [{ kind: 'note', key: node.entry.key, tone: 'empty', text: emptyText(node.entry) }];
-      case 'backupPage':
-        return toNodes(node.entry, node.backups);
-      case 'group':
-        // Asked for when the person opens it, and when it was open as the window was closed.
-        this.contents.open(node.entry, node.group.id);
-        return groupChildren(node, this.contents.of(node.entry));
-      case 'item':
-        return itemChildren(node);
-      case 'hostedGroup':
-        this.hosted.open(node.entry, HOSTED_GROUP);
-        return hostedChildren(node, this.hosted.of(node.entry));
-      case 'hostedHeading':
-        return headingChildren(node);
-      case 'hostedPage':
-        return hostedNodes(node);
-      case 'hosted':
-        return hostedDetails(node);
-      case 'hostedRestore':
-        return restoreParts(node);
-      default:
-        return [];
-    }
+    if (node === undefined) return this.#roots();
+    if (node.kind === 'cluster') return [...this.#notes(node.entry), ...this.#contents(node.entry)];
+    return node.kind !== 'backup' && node.children ? node.children() : [];
   }
 
-  getParent(node: Node): Node | undefined {
-    if (node.kind !== 'backup' && node.kind !== 'backups' && node.kind !== 'error')
-      return undefined;
-    const { key } = node.entry;
-    const heading = node.kind === 'backup' ? this.#backups.get(key) : undefined;
-    return heading ?? this.#clusters.get(key);
+  getParent({ kind, entry }: Node): Node | undefined {
+    if (entry === undefined || kind === 'cluster') return undefined;
+    return this.#nodesOf(entry, kind === 'backup' ? 'backups' : undefined)[0];
   }
 
   /** The row of a cluster, to be revealed. */
@@ -190,71 +101,87 @@ export class ClusterTree implements vscode.TreeDataProvider<Node>, vscode.Dispos
     return backup && { kind: 'backup', entry, backup };
   }
 
-  /** The person closed a row: what stood under it need not be asked for any more. */
+  /** A row was collapsed: what is below it no longer has to be loaded. */
   closed(node: Node): void {
-    if (node.kind === 'cluster') {
-      this.contents.close(node.entry);
-      // A page of one of them may be open beside the tree.
-      this.hosted.close(node.entry, HOSTED_GROUP);
-    } else if (node.kind === 'group') this.contents.close(node.entry, node.group.id);
-    else if (node.kind === 'hostedGroup') this.hosted.close(node.entry, HOSTED_GROUP);
+    if (node.kind === 'backup') return;
+    const nodes = node.kind === 'cluster' ? this.#headings.get(node.entry.key) : [node];
+    for (const { onCollapse } of nodes ?? []) onCollapse?.();
+  }
+
+  /** The headings of this kind, or else the cluster's own row. */
+  #nodesOf({ key }: ClusterEntry, kind?: SheetNode['kind']): Node[] {
+    const headings = this.#headings.get(key)?.filter((node) => node.kind === kind) ?? [];
+    return headings.length > 0 ? headings : listed([this.#clusters.get(key)]);
   }
 
   #roots(): Node[] {
+    const { entries, problems } = this.store;
     this.#clusters.clear();
-    this.#groups.clear();
-    this.#hostedGroups.clear();
-    this.#backups.clear();
-    void this.changes?.keep(this.store.entries);
-    const clusters = this.store.entries.map((entry): ClusterNode => ({ kind: 'cluster', entry }));
-    for (const node of clusters) this.#clusters.set(node.entry.key, node);
-    const problems = this.store.problems.map((problem): Node => ({ kind: 'problem', problem }));
-    return [...problems, ...clusters];
+    this.#headings.clear();
+    void this.changes?.keep(entries);
+    for (const entry of entries) this.#clusters.set(entry.key, { kind: 'cluster', entry });
+    const rows = problems.map((problem): Node => {
+      const { message: title, file, line } = problem;
+      const words = [`line ${line}`];
+      const sheet = { title, tone: 'warning', subtitle: `${file}, line ${line}`, words } as const;
+      return { kind: 'problem', problem, command: commands.openConfig, sheet: () => sheet };
+    });
+    return [...rows, ...this.#clusters.values()];
   }
 
-  #clusterChildren(entry: ClusterEntry): Node[] {
-    const { format, capabilities } = entry.definition;
-    const { contents, hosted } = capabilities;
-    if (contents === undefined && hosted === undefined) {
-      this.changes?.open(entry);
-      return [...this.#notes(entry), ...backupNodes(entry)];
-    }
-    const groups = (contents?.groups ?? []).map((group): GroupNode => ({
-      kind: 'group',
-      entry,
-      group,
-    }));
-    this.#groups.set(entry.key, groups);
-    const nodes: Node[] = [...this.#notes(entry), ...groups];
-    if (hosted !== undefined) {
-      const { title, covers, group: groups } = hosted;
-      const group: HostedGroupNode = { kind: 'hostedGroup', entry, title, covers, groups };
-      this.#hostedGroups.set(entry.key, group);
-      nodes.push(group);
-    }
-    if (format === undefined) return nodes;
-    const backups: BackupsNode = { kind: 'backups', entry };
-    this.#backups.set(entry.key, backups);
-    return [...nodes, backups];
-  }
-
+  /** What people should read before the objects and backups of a cluster. */
   #notes(entry: ClusterEntry): Node[] {
+    const { health, vaultError, copiesAt } = entry;
+    const warning = (text: string) => noteNode(entry.key, 'warning', text);
     const isIdle = this.standings.of(entry).lines.some(({ code }) => code === NOT_RUNNING);
-    return isIdle ? [{ ...IDLE, key: entry.key }, ...notes(entry)] : notes(entry);
+    const error = health.state === 'unreachable' ? health.error : undefined;
+    const title = error?.code === 'config.secretMissing' ? 'Needs a secret' : 'Not reachable';
+    return listed([
+      isIdle && { ...warning('Schedules off: click to run'), command: commands.startSchedules },
+      error && errorNode(entry, title, error),
+      vaultError &&
+        errorNode(entry, vaultTrouble(vaultError).replace('vault', 'Vault'), vaultError),
+      copiesAt !== undefined && warning(`Using the copies at ${placeText(copiesAt)}`),
+      ...entry.vaultProblems.map((problem) => errorNode(entry, 'Manifest not readable', problem)),
+      ...clusterWarnings(entry).map(warning),
+    ]);
   }
 
-  dispose(): void {
-    this.#subscriptions.dispose();
-    this.#changed.dispose();
+  /** The backups get a heading only if there are other headings. */
+  #contents(entry: ClusterEntry): Node[] {
+    const { contents, hosted } = entry.definition.capabilities;
+    const words = vaultWords(entry.definition);
+    const backups = () => {
+      this.changes?.open(entry);
+      const nodes = entry.backups.map((backup): BackupNode => ({ kind: 'backup', entry, backup }));
+      return paged(entry.key, nodes, words?.plural);
+    };
+    if (!contents && !hosted) return backups();
+    const headings = listed([
+      ...(contents?.groups ?? []).map((group) => groupNode(entry, group, this.contents)),
+      hosted && hostedGroupNode(entry, this.hosted),
+      words && vaultNode(entry, words.heading, backups),
+    ]);
+    this.#headings.set(entry.key, headings);
+    return headings;
   }
 }
 
-const IDLE = {
-  kind: 'note',
-  tone: 'warning',
-  text: 'Schedules off: click to run',
-  command: commands.startSchedules,
-} as const;
+function vaultNode(entry: ClusterEntry, title: string, backups: () => Node[]): SheetNode {
+  return {
+    kind: 'backups',
+    id: `backups:${entry.key}`,
+    entry,
+    menu: contextValue('backups', { restores: restoresFromVault(entry.definition) }),
+    sheet(now) {
+      const newest = entry.backups[0]?.manifest.created;
+      const words = [backupCount(entry), newest && `newest ${ageText(newest, now)}`];
+      return { title, icon: 'archive', spoken: `${title} of ${entry.config.name}`, words };
+    },
+    children: () =>
+      entry.backups.length > 0 ? backups() : [noteNode(entry.key, 'empty', emptyText(entry))],
+  };
+}
 
 function emptyText(entry: ClusterEntry): string {
   const { definition, vaultError } = entry;
@@ -262,43 +189,4 @@ function emptyText(entry: ClusterEntry): string {
   if (isUnknown(entry)) return 'Unknown: manifests not readable';
   if (entry.listed !== true) return 'Loading…';
   return `No ${definition.capabilities.exports?.title.toLowerCase() ?? 'backup'} yet`;
-}
-
-/** What has to be known of a cluster before its objects and backups. */
-function notes(entry: ClusterEntry): Node[] {
-  const found: Node[] = [];
-  if (entry.health.state === 'unreachable') {
-    const title =
-      entry.health.error.code === 'config.secretMissing' ? 'Needs a secret' : 'Not reachable';
-    found.push({ kind: 'error', entry, title, error: entry.health.error });
-  }
-  if (entry.vaultError !== undefined) {
-    const title = vaultTrouble(entry.vaultError).replace('vault', 'Vault');
-    found.push({ kind: 'error', entry, title, error: entry.vaultError });
-  }
-  if (entry.copiesAt !== undefined) {
-    const text = `Using the copies at ${placeText(entry.copiesAt)}`;
-    found.push({ kind: 'note', key: entry.key, tone: 'warning', text });
-  }
-  for (const error of entry.vaultProblems) {
-    found.push({ kind: 'error', entry, title: 'Manifest not readable', error });
-  }
-  const warnings = entry.health.state === 'known' ? entry.health.status.warnings : [];
-  for (const text of new Set([...entry.warnings, ...warnings])) {
-    found.push({ kind: 'note', key: entry.key, tone: 'warning', text });
-  }
-  return found;
-}
-
-function backupNodes(entry: ClusterEntry): Node[] {
-  const nodes = toNodes(entry, entry.backups.slice(0, PAGE_SIZE));
-  for (let from = PAGE_SIZE; from < entry.backups.length; from += PAGE_SIZE) {
-    const backups = entry.backups.slice(from, from + PAGE_SIZE);
-    nodes.push({ kind: 'backupPage', entry, from, backups });
-  }
-  return nodes;
-}
-
-function toNodes(entry: ClusterEntry, backups: readonly Backup[]): Node[] {
-  return backups.map((backup) => ({ kind: 'backup', entry, backup }));
 }

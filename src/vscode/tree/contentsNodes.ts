@@ -1,69 +1,116 @@
-import type { ContentsGroup, ContentsItem } from '../../core/model';
-import type { Contents } from '../store/askedStore';
-import type { ErrorNode, GroupNode, ItemNode, NoteNode } from './nodes';
+import type { ContentsItem } from '../../core/model';
+import { listed } from '../../core/sheet';
+import type { Tone } from '../../core/sheet';
+import type { ContentsStore } from '../store/askedStore';
+import type { ClusterEntry } from '../store/clusterStore';
+import { kindText } from '../text';
+import { contextValue, errorNode, noteNode } from './nodes';
+import type { SheetNode } from './nodes';
 
-/** What stands under a group's heading. */
-export function groupChildren(
-  { entry, group }: GroupNode,
-  contents: Contents,
-): (ItemNode | NoteNode | ErrorNode)[] {
-  const key = `${entry.key}:${group.id}`;
-  const known = contents.groups?.find(({ id }) => id === group.id);
-  const children: (ItemNode | NoteNode | ErrorNode)[] = [];
-  if (contents.error !== undefined) {
-    const { error } = contents;
-    children.push({ kind: 'error', entry, title: 'Could not be loaded', error, under: group.id });
-  } else if (contents.groups === undefined) {
-    children.push({ kind: 'note', key, tone: 'loading', text: 'Loading from the cluster…' });
-  } else if (known === undefined || (known.items.length === 0 && known.warning === undefined)) {
-    children.push({ kind: 'note', key, tone: 'empty', text: `No ${group.title.toLowerCase()}` });
-  }
-  if (known?.warning !== undefined) {
-    children.push({ kind: 'note', key, tone: 'warning', text: known.warning });
-  }
-  const items = known?.items ?? [];
-  return [
-    ...children,
-    ...items.map((item): ItemNode => ({ kind: 'item', entry, item, under: [group.id] })),
-  ];
-}
-
-/** What stands under an object. */
-export function itemChildren({ entry, item, under }: ItemNode): ItemNode[] {
-  return (item.children ?? []).map((child) => ({
-    kind: 'item',
-    entry,
-    item: child,
-    under: [...under, item.id],
-  }));
-}
-
-/** A group in a few words. */
-export function groupFacts(group: ContentsGroup | undefined, { error }: Contents): string[] {
-  if (group === undefined) return [];
-  const failing = count(group.items, ({ state }) => state === 'bad');
-  return [
-    String(group.items.length),
-    ...(failing > 0 ? [`${failing} failing`] : []),
-    ...(group.warning === undefined ? [] : ['not all']),
-    ...(error === undefined ? [] : ['not up to date']),
-  ];
-}
-
-const STATE_WORDS: Record<ContentsItem['state'], string> = {
-  good: '',
-  warning: 'needs attention',
-  bad: 'failing',
-  // Its description says what it is.
-  idle: '',
-  unknown: 'unknown',
+/** By the kind of an object. A group has the icon of its objects. */
+const ICONS: Readonly<Record<string, string>> = {
+  node: 'server',
+  manager: 'server',
+  stack: 'layers',
+  service: 'server-process',
+  volume: 'database',
+  network: 'type-hierarchy',
+  config: 'settings',
+  secret: 'key',
+  task: 'circle-small-filled',
+  environments: 'layers',
+  environment: 'cloud',
 };
 
-/** An object in a few words: never its colour alone says that something is wrong. */
-export function itemFacts({ description, state }: ContentsItem): string[] {
-  return [description ?? '', STATE_WORDS[state]].filter((fact) => fact !== '');
+function iconOf({ definition }: ClusterEntry, of: string): string | undefined {
+  return definition.capabilities.contents?.icons?.[of] ?? ICONS[of] ?? ICONS[of.slice(0, -1)];
 }
 
-function count(items: readonly ContentsItem[], which: (item: ContentsItem) => boolean): number {
-  return items.reduce((sum, i) => sum + (which(i) ? 1 : count(i.children ?? [], which)), 0);
+/** A problem always has a word, not only a colour. */
+const STATES: Record<ContentsItem['state'], { tone: Tone; icon?: string; word?: string }> = {
+  good: { tone: 'good' },
+  warning: { tone: 'warning', icon: 'warning', word: 'needs attention' },
+  bad: { tone: 'bad', icon: 'error', word: 'failing' },
+  idle: { tone: 'info' },
+  unknown: { tone: 'info', word: 'unknown' },
+};
+
+const countFailing = (items: readonly ContentsItem[] = []): number =>
+  items.reduce(
+    (sum, { state, children }) => sum + (state === 'bad' ? 1 : countFailing(children)),
+    0,
+  );
+
+/** A heading of a cluster's objects. They are loaded while it is expanded. */
+export function groupNode(
+  entry: ClusterEntry,
+  { id: group, title }: { id: string; title: string },
+  contents: Pick<ContentsStore, 'of' | 'open' | 'close'>,
+): SheetNode {
+  const id = `group:${entry.key}:${group}`;
+  const loaded = () => {
+    const { groups, error } = contents.of(entry);
+    return { groups, error, ...groups?.find((one) => one.id === group) };
+  };
+  return {
+    kind: 'group',
+    id,
+    entry,
+    menu: contextValue('group', { [group]: true }),
+    sheet() {
+      const { items, warning, error } = loaded();
+      const failing = countFailing(items);
+      return {
+        title,
+        subtitle: warning,
+        icon: iconOf(entry, group) ?? 'list-tree',
+        spoken: `${title} of ${entry.config.name}`,
+        spokenHint: warning,
+        words: items && [
+          String(items.length),
+          failing > 0 && `${failing} failing`,
+          warning && 'not all',
+          error && 'not up to date',
+        ],
+      };
+    },
+    children() {
+      contents.open(entry, id);
+      const { groups, items = [], warning, error } = loaded();
+      const rows = listed([
+        error && errorNode(entry, 'Could not be loaded', error, id),
+        !error && !groups && noteNode(id, 'loading', 'Loading from the cluster…'),
+        warning !== undefined && noteNode(id, 'warning', warning),
+        ...items.map((item) => itemNode(entry, id, item)),
+      ]);
+      return rows.length > 0 ? rows : [noteNode(id, 'empty', `No ${title.toLowerCase()}`)];
+    },
+    onCollapse: () => contents.close(entry, id),
+  };
+}
+
+/** @param parent ID of the row above it: an object can appear below several rows */
+export function itemNode(entry: ClusterEntry, parent: string, item: ContentsItem): SheetNode {
+  const { kind, name: title, facts, outOfReach, children = [] } = item;
+  const { contents, takenOn } = entry.definition.capabilities;
+  const { tone, word, icon = iconOf(entry, kind) ?? 'circle-outline' } = STATES[item.state];
+  const compares = (one: ContentsItem) => contents?.compares.includes(one.kind) === true;
+  const id = `${parent}>${item.id}`;
+  const words = listed([item.description, word]);
+  const subtitle = [kindText(kind), ...words].join(', ');
+  const spoken = `${kindText(kind)} ${title}`;
+  return {
+    kind: 'item',
+    id,
+    entry,
+    item,
+    menu: contextValue('item', {
+      compare: (!outOfReach && compares(item)) || children.some(compares),
+      scope: !outOfReach && contents?.scopes.includes(kind),
+      takesBackup: !outOfReach && takenOn?.kind === kind,
+      [`kind-${kind}`]: true,
+    }),
+    sheet: () => ({ title, subtitle, spoken, tone, icon, words, facts }),
+    children: children.length > 0 && (() => children.map((child) => itemNode(entry, id, child))),
+  };
 }

@@ -15,10 +15,11 @@ export function dropFiles(
     async handleDrop(target, data) {
       const lines = (await data.get(URIS)?.asString())?.split(/\r?\n/) ?? [];
       const [uri] = lines.filter((line) => line !== '' && !line.startsWith('#'));
-      if (uri === undefined || target === undefined || !('entry' in target)) return;
+      const entry = target?.entry;
+      if (uri === undefined || entry === undefined) return;
       const { fsPath } = vscode.Uri.parse(uri);
       await runCommand(services(), 'drop', async () =>
-        (await import('../commands/dropFile')).dropFile(services(), target.entry, fsPath),
+        (await import('../commands/dropFile')).dropFile(services(), entry, fsPath),
       );
     },
   };

@@ -1,127 +1,18 @@
 import type { ConfigProblem } from '../../core/config/parse';
-import type { CommandId } from '../../ids';
+import { defined } from '../../core/defined';
 import type { ErrorInfo } from '../../core/errors';
-import type {
-  Backup,
-  ContentsItem,
-  HostedBackup,
-  HostedPart,
-  HostedRestore,
-} from '../../core/model';
+import type { Backup, ContentsItem, HostedBackup } from '../../core/model';
+import type { CommandId } from '../../ids';
+import type { RowSheet } from '../../sheets/row';
+import { localTimeText } from '../../text/localTime';
 import type { ClusterEntry } from '../store/clusterStore';
 
-/** What the Clusters tree is made of. */
-export type ClusterTreeNode =
-  | ClusterNode
-  | BackupsNode
-  | BackupNode
-  | BackupPageNode
-  | GroupNode
-  | ItemNode
-  | HostedGroupNode
-  | HostedHeadingNode
-  | HostedPageNode
-  | HostedNode
-  | HostedPartNode
-  | HostedRestoreNode
-  | ErrorNode
-  | NoteNode
-  | ProblemNode;
+/** What the Clusters tree is made of. Commands get a node as their argument. */
+export type ClusterTreeNode = ClusterNode | BackupNode | SheetNode;
 
 export interface ClusterNode {
   kind: 'cluster';
   entry: ClusterEntry;
-}
-
-/** The heading of a cluster's backups, where it has other groups beside them. */
-export interface BackupsNode {
-  kind: 'backups';
-  entry: ClusterEntry;
-}
-
-/** A heading of a cluster's objects. */
-export interface GroupNode {
-  kind: 'group';
-  entry: ClusterEntry;
-  group: { id: string; title: string };
-}
-
-/** One object of a cluster. */
-export interface ItemNode {
-  kind: 'item';
-  entry: ClusterEntry;
-  /** Ids of what it stands under, from the group on: an object may stand in two places. */
-  under: readonly string[];
-  item: ContentsItem;
-}
-
-/** The heading of the backups that lie on the platform. */
-export interface HostedGroupNode {
-  kind: 'hostedGroup';
-  entry: ClusterEntry;
-  /** As the system's capability says it: "On the Managers". */
-  title: string;
-  /** What such a backup covers, where the system says so. */
-  covers?: string | undefined;
-  /** What the backups stand under, where the system has several: "Environment". */
-  groups?: string | undefined;
-}
-
-/** What some of them are backups of: an environment. */
-export interface HostedHeadingNode {
-  kind: 'hostedHeading';
-  entry: ClusterEntry;
-  /** As the capability says it: "Environment". */
-  title: string;
-  name: string;
-  /** Newest first. */
-  backups: HostedBackup[];
-}
-
-/** Older ones, a page at a time. */
-export interface HostedPageNode {
-  kind: 'hostedPage';
-  entry: ClusterEntry;
-  /** The heading it stands under, if under one. */
-  under: string;
-  /** Zero-based, of the newest backup on this page. */
-  from: number;
-  backups: HostedBackup[];
-}
-
-/** A backup on the platform. */
-export interface HostedNode {
-  kind: 'hosted';
-  entry: ClusterEntry;
-  hosted: HostedBackup;
-}
-
-/** A component of the platform in a hosted backup, or in a restore of it. */
-export interface HostedPartNode {
-  kind: 'hostedPart';
-  entry: ClusterEntry;
-  /** Ids of what it stands under. */
-  under: readonly string[];
-  part: HostedPart;
-}
-
-/** A restore that the platform tells of beside the backup. */
-export interface HostedRestoreNode {
-  kind: 'hostedRestore';
-  entry: ClusterEntry;
-  under: readonly string[];
-  restore: HostedRestore;
-}
-
-/** A line that says something: a warning, that something is asked, that there is nothing. */
-export interface NoteNode {
-  kind: 'note';
-  /** Unique among its siblings. */
-  key: string;
-  tone: 'warning' | 'loading' | 'empty' | 'info';
-  text: string;
-  /** What a click does about it. */
-  command?: CommandId;
 }
 
 export interface BackupNode {
@@ -130,36 +21,82 @@ export interface BackupNode {
   backup: Backup;
 }
 
-/** Older backups, a page at a time. */
-export interface BackupPageNode {
-  kind: 'backupPage';
-  entry: ClusterEntry;
-  /** Zero-based, of the newest backup on this page. */
-  from: number;
-  backups: Backup[];
-}
-
-/** Something of a cluster that failed; it can be tried again. */
-export interface ErrorNode {
-  kind: 'error';
-  entry: ClusterEntry;
-  title: string;
-  error: ErrorInfo;
-  /** The group it stands in, if in one. */
-  under?: string;
-}
-
-/** A place in a configuration file that can't be used. */
+/** A part of a configuration file that can't be used. */
 export interface ProblemNode {
-  kind: 'problem';
   problem: ConfigProblem & { file: string };
 }
 
+type NoteKind = 'warning' | 'loading' | 'empty' | 'info';
+type HostedKind = 'hostedGroup' | 'hostedHeading' | 'hosted' | 'hostedPart';
+
+/** A row that describes itself. */
+export interface SheetNode extends Partial<ProblemNode> {
+  kind: 'backups' | 'backupPage' | 'group' | 'item' | 'error' | 'problem' | HostedKind | NoteKind;
+  /** Unique in the tree. */
+  id?: string;
+  entry?: ClusterEntry;
+  item?: ContentsItem;
+  hosted?: HostedBackup;
+  sheet: (now: Date) => RowSheet;
+  /** What menus match; the kind by default. */
+  menu?: string;
+  /** Runs on a click. */
+  command?: CommandId;
+  children?: false | (() => ClusterTreeNode[]);
+  onCollapse?: () => void;
+}
+
 /** `kind` and order-free flags, as menus match them: `backup+encrypted+verified`. */
-export function contextValue(kind: string, flags: Readonly<Record<string, boolean>>): string {
-  const on = Object.entries(flags)
-    .filter(([, value]) => value)
-    .map(([name]) => name)
-    .sort();
-  return [kind, ...on].join('+');
+export function contextValue(kind: string, flags: Record<string, boolean | undefined>): string {
+  const on = Object.keys(flags).filter((name) => flags[name]);
+  return [kind, ...on.sort()].join('+');
+}
+
+/** A row of text. @param parent ID of the row above it */
+export function noteNode(parent: string, kind: NoteKind, title: string): SheetNode {
+  const tone = kind === 'warning' ? kind : 'info';
+  const icon = kind === 'loading' ? 'loading~spin' : tone;
+  return { kind, id: `${kind}:${parent}:${title}`, sheet: () => ({ title, tone, icon }) };
+}
+
+/** A failure. Its menu offers to try again. */
+export function errorNode(
+  entry: ClusterEntry,
+  title: string,
+  { message, next, code }: ErrorInfo,
+  parent = entry.key,
+): SheetNode {
+  const verdict = { tone: 'bad', title: message, next: `${next} [${code}]` } as const;
+  return {
+    kind: 'error',
+    id: `error:${parent}:${code}:${message}`,
+    entry,
+    menu: contextValue('error', { locked: code === 'config.secretMissing' }),
+    sheet: () => ({ title, verdict, words: [message], spokenHint: next }),
+  };
+}
+
+/** How many backups are shown at once. */
+export const PAGE_SIZE = 200;
+
+/** The newest backups, followed by one row for each page of older ones. */
+export function paged(parent: string, nodes: (BackupNode | SheetNode)[], plural = 'Backups') {
+  const rows = nodes.slice(0, PAGE_SIZE);
+  for (let from = PAGE_SIZE; from < nodes.length; from += PAGE_SIZE) {
+    const page = nodes.slice(from, from + PAGE_SIZE);
+    const days = [page.at(-1), page[0]].flatMap((node) => {
+      const time = node?.kind === 'backup' ? node.backup.manifest.created : node?.hosted?.created;
+      return time === undefined ? [] : localTimeText(time).slice(0, 10);
+    });
+    const title = `${plural} ${from + 1} to ${from + page.length}`;
+    const sheet = () => ({ title, words: [days.join(' – ')] });
+    rows.push({
+      ...defined({ entry: page[0]?.entry }),
+      kind: 'backupPage',
+      id: `page:${parent}:${from}`,
+      sheet,
+      children: () => page,
+    });
+  }
+  return rows;
 }

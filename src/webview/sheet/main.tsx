@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Sheet } from '../../core/sheet';
 import { post, startPage, useMessages } from '../components/page';
 import { SheetView } from '../components/sheet';
@@ -6,10 +6,22 @@ import { SheetView } from '../components/sheet';
 const send: (request: { type: string; on?: string | undefined; value?: string | boolean }) => void =
   post;
 
-/** The page for every subject that needs nothing but its sheet. */
+/** The page for every subject that needs nothing but its sheet. When `focus` changes, the keyboard moves to that heading. */
 function SheetPage() {
-  const [sheet, setSheet] = useState<Sheet>();
+  const [sheet, setSheet] = useState<Sheet & { focus?: string }>();
   useMessages(({ shown }: { shown: Sheet }) => setSheet(shown));
+  const previous = useRef<string | undefined>(undefined);
+  const focused = document.activeElement;
+  useLayoutEffect(() => {
+    const { focus } = sheet ?? {};
+    if (focus && previous.current && focus !== previous.current) {
+      [...document.querySelectorAll('h3')].find((h3) => h3.textContent.endsWith(focus))?.focus();
+    } else if (focused?.isConnected === false) {
+      // One button has replaced another.
+      document.querySelector('button')?.focus({ preventScroll: true });
+    }
+    previous.current = focus;
+  });
   if (sheet === undefined) return null;
   return (
     <SheetView

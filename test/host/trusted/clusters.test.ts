@@ -6,7 +6,7 @@ import { commands } from '../../../src/ids';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import type { Services } from '../../../src/vscode/services';
-import { ClusterTree, PAGE_SIZE } from '../../../src/vscode/tree/clusterTree';
+import { ClusterTree } from '../../../src/vscode/tree/clusterTree';
 import type { Manifest } from '../../../src/core/model';
 import { editorUi } from '../../../src/vscode/ui';
 import {
@@ -18,6 +18,7 @@ import {
   workspaceFolder,
 } from '../../support/host/services';
 import { layDown } from '../../support/host/vaultBackups';
+import { PAGE_SIZE } from '../../../src/vscode/tree/nodes';
 
 describe('Clusters in the editor', function () {
   this.timeout(180_000);

@@ -11,7 +11,7 @@ import type { BackupPlan } from '../../../src/core/ports';
 import { commands } from '../../../src/ids';
 import { openBackup } from '../../../src/vscode/commands/manageBackup';
 import { restoreBackup } from '../../../src/vscode/commands/restoreBackup';
-import { receiveFromHostedPage, shownOnHostedPage } from '../../../src/vscode/panels/hostedPanel';
+import { hostedPages } from '../../../src/vscode/panels/hostedPanel';
 import { receiveFromPage, shownOnPage } from '../../../src/vscode/panels/restorePlanPanel';
 import type { Services } from '../../../src/vscode/services';
 import { timeText } from '../../../src/vscode/text';
@@ -27,6 +27,7 @@ import {
   until,
   workspaceFolder,
 } from '../../support/host/services';
+import { itemNode } from '../../../src/vscode/tree/contentsNodes';
 
 type Fakes = { [M in keyof Operations]?: (params: Parameters<Operations[M]>[0]) => unknown };
 
@@ -215,7 +216,7 @@ describe('Backups on a platform, in the editor', function () {
       const rows = await listed();
       assert.deepEqual(
         rows.map(({ kind }) => kind),
-        ['note', 'hostedHeading', 'hostedHeading'],
+        ['info', 'hostedHeading', 'hostedHeading'],
       );
       const [about, x, main] = rows;
       assert.match(label(about), /Git does not change/);
@@ -277,7 +278,7 @@ describe('Backups on a platform, in the editor', function () {
       fakes.listHosted = () => ({ backups: [broken], warnings: ['staging could not be asked.'] });
       const rows = await listed('masters');
       assert.deepEqual(
-        rows.map((node) => (node.kind === 'note' ? node.tone : node.kind)),
+        rows.map((node) => node.kind),
         ['info', 'warning', 'hosted'],
       );
       const node = rows[2];
@@ -370,12 +371,7 @@ describe('Backups on a platform, in the editor', function () {
         state: 'good',
         facts: [],
       };
-      const node: ClusterTreeNode = {
-        kind: 'item',
-        entry: entry(),
-        under: ['environments'],
-        item: environment,
-      };
+      const node = itemNode(entry(), 'environments', environment);
       assert.match(item(node).contextValue ?? '', /takesBackup/);
       const ui = await run(commands.backUpHere, { picks: ['Back Up Now'] }, node);
       assert.equal(ran('backup')[0]?.params['on'], 'feature/x');
@@ -580,20 +576,26 @@ describe('Backups on a platform, in the editor', function () {
     it('that follows the store, and says when it is gone', async () => {
       await listed();
       const { key } = entry();
-      const shown = () => shownOnHostedPage(key, 'newest');
+      const page = () => hostedPages.get(`${key}#newest`);
+      const shown = () => page()?.shown;
       await openBackup(services, { entry: entry(), hosted: newest });
-      assert.deepEqual(shown()?.backup.facts, newest.facts);
-      assert.deepEqual(shown()?.can, { restore: true, remove: true, fetch: false });
-      assert.equal(shown()?.group, 'Environment');
+      assert.deepEqual(shown()?.hosted.facts, newest.facts);
+      const opened = page();
+      const { actions, facts } = opened?.options.sheet?.(opened.shown) ?? {};
+      assert.deepEqual(
+        actions?.flatMap((action) => (action ? action.id : [])),
+        ['restore', 'plan', 'copyId', 'refresh', 'remove'],
+      );
+      assert.ok(facts?.some((fact) => fact && fact[0] === 'Environment'));
       fakes.listHosted = () => ({ backups: [{ ...newest, state: 'restoring' }], warnings: [] });
-      receiveFromHostedPage(key, 'newest', { type: 'refresh' });
-      await until('the new state', () => shown()?.backup.state === 'restoring');
+      page()?.options.receive({ type: 'refresh' });
+      await until('the new state', () => shown()?.hosted.state === 'restoring');
       fakes.listHosted = () => ({ backups: [feature], warnings: [] });
-      receiveFromHostedPage(key, 'newest', { type: 'refresh' });
+      page()?.options.receive({ type: 'refresh' });
       await until('that it is gone', () => shown()?.gone === true);
-      assert.equal(shown()?.backup.id, 'newest');
+      assert.equal(shown()?.hosted.id, 'newest');
       services.ui = answering({});
-      receiveFromHostedPage(key, 'newest', { type: 'copyId' });
+      page()?.options.receive({ type: 'copyId' });
       await until('the id', async () => (await vscode.env.clipboard.readText()) === 'newest');
     });
   });

@@ -90,7 +90,7 @@ describe('Prune… of backups on a platform', function () {
     const rows = () =>
       tree
         .getChildren(group)
-        .flatMap((node: ClusterTreeNode) => (node.kind === 'hosted' ? [node.hosted.name] : []))
+        .flatMap((node: ClusterTreeNode) => (node.kind === 'hosted' ? [node.hosted?.name] : []))
         .sort();
     rows();
     await until('all four rows', () => rows().length === 4);
@@ -126,7 +126,7 @@ describe('Prune… of backups on a platform', function () {
     const row = (name: string) => {
       const node = tree
         .getChildren(group())
-        .find((one) => one.kind === 'hosted' && one.hosted.name === name);
+        .find((one) => one.kind === 'hosted' && one.hosted?.name === name);
       if (node === undefined) return undefined;
       const { description, tooltip, accessibilityInformation } = tree.getTreeItem(node);
       return {

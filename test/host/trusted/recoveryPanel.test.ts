@@ -99,7 +99,7 @@ describe('The panel of the walk back from lost quorum', () => {
     const of = entry();
     const panel = await showRecovery(mine, of);
     await until('a tab', () => tabs(of.key).length === 1);
-    assert.equal(panel.shown.walk?.state, 'lost');
+    assert.equal(panel.page.shown.recovery?.state, 'lost');
     assert.equal(await showRecovery(mine, of), panel);
     assert.equal(tabs(of.key).length, 1);
     await panel.receive({ type: 'refresh' });
@@ -112,24 +112,25 @@ describe('The panel of the walk back from lost quorum', () => {
   it('asks for secrets itself, confirms with what is lost, and shows what came of it', async () => {
     const { mine, ui } = scripted({ inputs: [KEY], confirm: true });
     const panel = await showRecovery(mine, entry());
-    await panel.receive({ type: 'take', step: 'openKey', answers: { engine: 'a' } });
+    await panel.receive({ type: 'answer', on: '0.openKey.engine', value: 'a' });
+    await panel.receive({ type: 'take', on: 'openKey' });
     const [, taken] = calls;
     assert.equal(taken?.method, 'recover');
     assert.deepEqual(taken.params.answers, { engine: 'a', unlockKey: KEY });
-    assert.equal(panel.shown.walk?.state, 'healthy');
-    assert.equal(panel.shown.taken, 'Open the key');
+    assert.equal(panel.page.shown.recovery?.state, 'healthy');
+    assert.equal(panel.page.shown.taken, 'Open the key');
     assert.ok(ui.asked.some((q) => q.includes('Open the key?')));
-    assert.ok(!JSON.stringify(panel.shown).includes(KEY));
+    assert.ok(!JSON.stringify(panel.page.shown).includes(KEY));
   });
 
   it('changes nothing when the person gives up', async () => {
     for (const answers of [{ inputs: [undefined] }, { inputs: [KEY], confirm: false }]) {
       const { mine } = scripted(answers);
       const panel = await showRecovery(mine, entry());
-      await panel.receive({ type: 'take', step: 'openKey', answers: {} });
+      await panel.receive({ type: 'take', on: 'openKey' });
       assert.ok(calls.every((c) => c.method === 'recovery'));
-      assert.equal(panel.shown.problem?.cancelled, true);
-      assert.equal(panel.shown.busy, undefined);
+      assert.equal(panel.page.shown.problem?.code, 'core.cancelled');
+      assert.equal(panel.page.shown.busy, undefined);
     }
   });
 
@@ -137,20 +138,20 @@ describe('The panel of the walk back from lost quorum', () => {
     const { mine } = scripted({});
     const panel = await showRecovery(mine, entry());
     fails = coreErrors.unsupported({ message: 'It did not work.' });
-    await panel.receive({ type: 'take', step: 'look', answers: {} });
-    assert.equal(panel.shown.problem?.message, 'It did not work.');
+    await panel.receive({ type: 'take', on: 'look' });
+    assert.equal(panel.page.shown.problem?.message, 'It did not work.');
     assert.deepEqual(
       calls.map((c) => c.method),
       ['recovery', 'recover', 'recovery'],
     );
-    await panel.receive({ type: 'take', step: 'unknown', answers: {} });
+    await panel.receive({ type: 'take', on: 'unknown' });
     assert.equal(calls.length, 3);
   });
 
   it('copies a command', async () => {
     const { mine } = scripted({});
     const panel = await showRecovery(mine, entry());
-    await panel.receive({ type: 'copy', step: 'openKey', command: 1 });
+    await panel.receive({ type: 'copy', on: 'head -1 key' });
     assert.equal(await vscode.env.clipboard.readText(), 'head -1 key');
   });
 });

@@ -6,7 +6,7 @@ import { definitionText, forgetText, openArchived } from '../../../src/vscode/de
 import { BackupDocument } from '../../../src/vscode/editors/backupDocument';
 import type { Services } from '../../../src/vscode/services';
 import { ClusterTree } from '../../../src/vscode/tree/clusterTree';
-import type { ClusterTreeNode, GroupNode, ItemNode } from '../../../src/vscode/tree/nodes';
+import type { ClusterTreeNode, SheetNode } from '../../../src/vscode/tree/nodes';
 import { editorUi } from '../../../src/vscode/ui';
 import {
   activatedServices,
@@ -16,6 +16,9 @@ import {
   until,
 } from '../../support/host/services';
 import { startShop } from '../../support/swarm/shopWindow';
+import { itemNode } from '../../../src/vscode/tree/contentsNodes';
+
+type ItemNode = SheetNode & Required<Pick<SheetNode, 'item' | 'entry'>>;
 
 describe('A swarm in the editor', function () {
   this.timeout(120_000);
@@ -54,13 +57,14 @@ describe('A swarm in the editor', function () {
     assert.ok(node);
     return node;
   };
-  const groups = (): GroupNode[] =>
-    tree.getChildren(cluster()).filter((node) => node.kind === 'group');
+  const groups = (): SheetNode[] =>
+    tree.getChildren(cluster()).filter((node): node is SheetNode => node.kind === 'group');
   /** Opens a group as a person does, and waits for its objects. */
   const opened = async (id: string): Promise<ItemNode[]> => {
-    const group = groups().find((one) => one.group.id === id);
+    const group = groups().find((one) => one.menu === `group+${id}`);
     assert.ok(group, `no group ${id}`);
-    const items = () => tree.getChildren(group).filter((node) => node.kind === 'item');
+    const items = () =>
+      tree.getChildren(group).filter((node): node is ItemNode => node.kind === 'item');
     await until(`objects of ${id}`, () => items().length > 0);
     return items();
   };
@@ -80,7 +84,7 @@ describe('A swarm in the editor', function () {
   };
 
   it('shows its groups before anything is asked, and asks when one is opened', async () => {
-    const shown = tree.getChildren(cluster()).filter((n) => n.kind !== 'note');
+    const shown = tree.getChildren(cluster()).filter((n) => n.kind !== 'warning');
     assert.deepEqual(
       shown.map((node) => tree.getTreeItem(node).label),
       ['Nodes', 'Stacks and Services', 'Volumes', 'Backups'],
@@ -93,7 +97,7 @@ describe('A swarm in the editor', function () {
     const [nodes] = groups();
     assert.ok(nodes);
     const [loading] = tree.getChildren(nodes);
-    assert.ok(loading?.kind === 'note' && loading.tone === 'loading');
+    assert.ok(loading?.kind === 'loading');
     const [node] = await opened('nodes');
     assert.ok(node);
     const shownNode = tree.getTreeItem(node);
@@ -128,12 +132,12 @@ describe('A swarm in the editor', function () {
     const value = (node: ClusterTreeNode) => tree.getTreeItem(node).contextValue ?? '';
     assert.match(value(stack), /^item\+(.*\+)?scope(\+|$)/);
     const children = tree.getChildren(stack);
-    const web = children.find((n) => n.kind === 'item' && n.item.name === 'shop_web');
+    const web = children.find((n) => n.kind === 'item' && n.item?.name === 'shop_web');
     assert.ok(web);
     assert.match(String(tree.getTreeItem(web).description), /2 of 2/);
     assert.match(value(web), /^item\+(.*\+)?compare(\+|$)/);
-    assert.ok(web.kind === 'item');
-    const lost = value({ ...web, item: { ...web.item, outOfReach: true } });
+    assert.ok(web.kind === 'item' && web.item);
+    const lost = value(itemNode(entry(), 'stacks', { ...web.item, outOfReach: true }));
     assert.doesNotMatch(lost, /scope|compare/);
   });
 
@@ -285,7 +289,7 @@ describe('A swarm in the editor', function () {
       };
       const compare = async (name: string): Promise<string[]> => {
         const stack = await item('stacks', 'shop');
-        const one = tree.getChildren(stack).find((n) => n.kind === 'item' && n.item.name === name);
+        const one = tree.getChildren(stack).find((n) => n.kind === 'item' && n.item?.name === name);
         assert.ok(one?.kind === 'item', name);
         services.ui = answering({ picks: ['the-shop'] });
         await vscode.commands.executeCommand(commands.compareDefinition, one);

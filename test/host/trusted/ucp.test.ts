@@ -20,6 +20,7 @@ import {
   workspaceFolder,
 } from '../../support/host/services';
 import { ucpArchive } from '../../support/snapshots/ucp';
+import { itemNode } from '../../../src/vscode/tree/contentsNodes';
 
 type Fakes = { [M in keyof Operations]?: (params: Parameters<Operations[M]>[0]) => unknown };
 
@@ -136,7 +137,7 @@ describe('UCP and MKE in the editor', function () {
       assert.equal(tree.getTreeItem(node).label, 'On the Managers');
       assert.deepEqual(ran('listHosted'), [], 'nobody opened it');
       const [loading] = tree.getChildren(node);
-      assert.ok(loading?.kind === 'note' && loading.tone === 'loading');
+      assert.ok(loading?.kind === 'loading');
       await until('the list', () => services.hosted.of(entry()).backups !== undefined);
       const items = tree.getChildren(node).map((child) => tree.getTreeItem(child));
       assert.deepEqual(
@@ -164,10 +165,10 @@ describe('UCP and MKE in the editor', function () {
       );
       fakes.listHosted = () => Promise.reject(coreErrors.unsupported({ message: 'No address.' }));
       await vscode.commands.executeCommand(commands.refreshClusters, { entry: entry() });
-      await until('the words', () => tree.getChildren(node)[0]?.kind === 'note');
+      await until('the words', () => tree.getChildren(node)[0]?.kind === 'empty');
       const [note] = tree.getChildren(node);
-      assert.ok(note?.kind === 'note' && note.tone === 'empty');
-      assert.match(note.text, /^No address\./);
+      assert.ok(note?.kind === 'empty');
+      assert.match(note.sheet(new Date()).title, /^No address\./);
     });
 
     it('is fetched into the vault, and what can’t be is refused with the reason', async () => {
@@ -259,7 +260,7 @@ describe('UCP and MKE in the editor', function () {
         state: 'good',
         facts: [],
       };
-      const node: ClusterTreeNode = { kind: 'item', entry: entry(), under: ['managers'], item };
+      const node = itemNode(entry(), 'managers', item);
       assert.match(tree.getTreeItem(node).contextValue ?? '', /^item\+(.*\+)?takesBackup(\+|$)/);
       services.ui = answering({ picks: ['Back Up Now'] });
       await vscode.commands.executeCommand(commands.backUpHere, node);

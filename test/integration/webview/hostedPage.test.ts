@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import type { HostedBackup } from '../../../src/core/model';
 import type { HostedRestorePlan } from '../../../src/core/plan';
-import type { HostedRequest, ShownHosted } from '../../../src/app/messages/hostedMessages';
 import type { PlanRequest, ShownPlan } from '../../../src/app/messages/planMessages';
 import { ScreenPage } from '../../support/screenPage';
+import { hostedSheet } from '../../../src/sheets/hosted';
+import { systemById } from '../../../src/systems/registry';
+import type { SheetRequest } from '../../../src/vscode/panels/shownPage';
 
 const backup: HostedBackup = {
   id: 'nightly-0b7c1a52-33f1-4a54-9d0c-0d9a3b1c2d3e',
@@ -30,27 +32,18 @@ const backup: HostedBackup = {
   ],
   facts: [['Version', '2.1']],
 };
-const shown: ShownHosted = {
-  title: 'nightly',
-  cluster: 'prod',
-  system: 'DC/OS Enterprise',
-  place: 'On the Master',
-  group: 'Environment',
-  covers: 'Only Marathon’s state.',
-  backup,
-  gone: false,
-  asking: false,
-  can: { restore: true, remove: true, fetch: false },
-};
+const definition = systemById('dcos');
+assert.ok(definition);
+const entry = { definition, config: { name: 'prod' } };
 
 describe('The page of a backup on a platform, in a browser', function () {
   this.timeout(180_000);
-  let page: ScreenPage<HostedRequest>;
+  let page: ScreenPage<SheetRequest>;
 
-  beforeEach(async () => (page = await ScreenPage.open('hosted', { width: 400 })));
+  beforeEach(async () => (page = await ScreenPage.open('sheet', { width: 400 })));
   afterEach(() => page.close());
-  const show = (more: Partial<ShownHosted> = {}) =>
-    page.reply({ type: 'hosted', shown: { ...shown, ...more } });
+  const show = (more: { hosted?: HostedBackup; gone?: boolean } = {}) =>
+    page.reply({ shown: hostedSheet({ entry, hosted: backup, ...more }, new Date()) });
 
   it('shows all that is known, its components and restores in words, in 400 pixels', async () => {
     await show();
@@ -66,7 +59,7 @@ describe('The page of a backup on a platform, in a browser', function () {
       '4,096 bytes',
       '2.1',
       'not possible: It failed.',
-      'Only Marathon’s state.',
+      'Only Marathon’s state',
     ]) {
       assert.ok(text.includes(known), `${known} is not in ${text}`);
     }
@@ -81,7 +74,7 @@ describe('The page of a backup on a platform, in a browser', function () {
     const button = (name: string) => page.page.getByRole('button', { name });
     assert.ok(await button('Restore…').isDisabled());
     assert.equal(await button('Download to Vault…').count(), 0);
-    await show({ backup: { ...backup, state: 'ready', restore: true } });
+    await show({ hosted: { ...backup, state: 'ready', restore: true } });
     for (const name of ['Restore…', 'Show Plan', 'Copy Id', 'Refresh', 'Delete…']) {
       await button(name).click();
     }

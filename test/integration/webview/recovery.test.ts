@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Recovery, RecoveryStep } from '../../../src/core/recovery';
-import type { RecoveryRequest, ShownRecovery } from '../../../src/app/messages/recoveryMessages';
 import { ScreenPage } from '../../support/screenPage';
+import { quorumSheet } from '../../../src/sheets/recovery';
+import type { RecoveryState } from '../../../src/sheets/recovery';
+import type { SheetRequest } from '../../../src/vscode/panels/shownPage';
 
 const step = (
   change: Partial<RecoveryStep> & Pick<RecoveryStep, 'id' | 'title'>,
@@ -39,14 +41,14 @@ const walk: Recovery = {
     step({ id: 'join', title: 'Join managers', commands: ['docker swarm join'] }),
   ],
 };
-const seen: ShownRecovery = { cluster: 'prod', walk, at: '2026-11-22T09:30:00Z' };
+const seen: RecoveryState = { cluster: 'prod', recovery: walk, at: '2026-11-22T09:30:00Z' };
 
 describe('The page of the walk back from lost quorum in a browser', function () {
   this.timeout(60_000);
-  let screen: ScreenPage<RecoveryRequest>;
+  let screen: ScreenPage<SheetRequest>;
 
   beforeEach(async () => {
-    screen = await ScreenPage.open('recovery', { width: 320 });
+    screen = await ScreenPage.open('sheet', { width: 320 });
   });
   afterEach(async () => {
     const { complaints } = screen;
@@ -54,7 +56,7 @@ describe('The page of the walk back from lost quorum in a browser', function () 
     assert.deepEqual(complaints, []);
   });
 
-  const show = (shown: ShownRecovery) => screen.reply({ type: 'recovery', shown });
+  const show = (shown: RecoveryState) => screen.reply({ shown: quorumSheet(shown) });
   const focused = () => screen.page.evaluate(() => document.activeElement?.id);
 
   it('is no wider than a narrow window, with all opened, and every control has a name', async () => {
@@ -74,7 +76,7 @@ describe('The page of the walk back from lost quorum in a browser', function () 
     assert.equal(await focused(), 'cancel');
     await show(seen);
     assert.equal(await focused(), 'refresh');
-    assert.deepEqual(await screen.sent(), [{ type: 'ready' }, { type: 'refresh' }]);
+    assert.deepEqual(await screen.sent(), [{ type: 'ready' }, { type: 'refresh', on: undefined }]);
   });
 
   it('gives the keyboard back to a step that came to nothing, and goes on to the next after one', async () => {
@@ -82,22 +84,25 @@ describe('The page of the walk back from lost quorum in a browser', function () 
     await screen.page.getByLabel('Address').fill('10.0.0.1');
     await screen.page.getByRole('button', { name: 'Run Step…' }).focus();
     await screen.page.keyboard.press('Enter');
-    const { title } = walk.steps[1] ?? {};
+    const { title = '' } = walk.steps[1] ?? {};
     await show({
       ...seen,
-      busy: { kind: 'running', ...(title === undefined ? {} : { step: title }) },
+      busy: { kind: 'running', step: title },
     });
     const problem = { message: 'It failed.', next: 'Look.', code: 'a.b', cancelled: false };
     await show({ ...seen, problem });
     assert.equal(await focused(), 'take-force');
     assert.equal(await screen.page.getByLabel('Address').inputValue(), '10.0.0.1');
-    const [, request] = await screen.sent();
-    assert.deepEqual(request, { type: 'take', step: 'force', answers: { address: '10.0.0.1' } });
+    const [, ...requests] = await screen.sent();
+    assert.deepEqual(requests, [
+      { type: 'answer', on: '0.force.address', value: '10.0.0.1' },
+      { type: 'take', on: 'force' },
+    ]);
     const further = walk.steps.map((s): RecoveryStep => {
       if (s.id === 'force') return { ...s, state: 'done' };
       return s.id === 'join' ? { ...s, state: 'next' } : s;
     });
-    await show({ ...seen, walk: { ...walk, steps: further }, taken: 'Make a new swarm' });
+    await show({ ...seen, recovery: { ...walk, steps: further }, taken: 'Make a new swarm' });
     const heading = screen.page.getByRole('heading', { name: /Join managers/ });
     assert.ok(await heading.evaluate((element) => element === document.activeElement));
   });

@@ -38,7 +38,7 @@ describe('hosted on the command line', () => {
   it('lists what the platform keeps, with what went wrong', async () => {
     const { out, err, code } = await run(['hosted', 'list', 'prod'], world());
     assert.equal(code, 0, err);
-    assert.match(out, /^ID +NAME +STATE +CREATED +AGE +SIZE +ENCRYPTED +WHERE$/m);
+    assert.match(out, /^ID +NAME +STATE +CREATED +AGE +SIZE +ENCRYPTED +LOCATION$/m);
     assert.match(
       out,
       /^11111111-aaaa +prod-1\.tar +ready +2026-11-20 12:00:00Z +1 day ago +- +yes +manager1:\/backups$/m,

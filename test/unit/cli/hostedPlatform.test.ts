@@ -105,15 +105,15 @@ describe('hosted list and show on the command line', () => {
     const [head, first, second] = out.split('\n');
     assert.match(
       head ?? '',
-      /^ENVIRONMENT +ID +NAME +STATE +COMPONENTS +RESTORES +MADE +CREATED +AGE +SIZE +RESTORABLE$/,
+      /^ENVIRONMENT +ID +NAME +STATE +COMPONENTS +RESTORES +ORIGIN +CREATED +AGE +SIZE +RESTORABLE$/,
     );
     assert.match(
       first ?? '',
-      /^main +aaaaaa1111 +nightly +ready +marathon: FAILED, zookeeper: ready +restoring +by hand .* 1\.50 MB +yes$/,
+      /^main +aaaaaa1111 +nightly +ready +marathon: FAILED, zookeeper: ready +being restored +manual .* 1\.50 MB +yes$/,
     );
     assert.match(
       second ?? '',
-      /^feature\/x +aaaaaa2222 +nightly +STATUS_ODD +- +- +automatically +- +- +- +no$/,
+      /^feature\/x +aaaaaa2222 +nightly +STATUS_ODD +- +- +automated +- +- +- +no$/,
     );
     assert.match(err, /marathon of nightly failed: no room/);
   });
@@ -159,13 +159,13 @@ describe('hosted list and show on the command line', () => {
       /^ID +aaaaaa1111$/m,
       /^Environment +main$/m,
       /^State +ready \(CREATED\)$/m,
-      /^Made +by hand$/m,
+      /^Origin +manual$/m,
       /^Size +1\.50 MB \(1500000 bytes\)$/m,
       /^Covers +One environment\.$/m,
       /^Commit +abc$/m,
-      /^marathon +FAILED \(STATUS_ERROR\) +no room$/m,
-      /^Restore +2026-11-21 11:00:00Z \(1 hour ago\)\nState +restoring \(STATUS_RESTORING\)$/m,
-      /^marathon +STATUS_ODD +-$/m,
+      /^marathon +failed \(STATUS_ERROR\); no room$/m,
+      /^Restore 1: being restored \(STATUS_RESTORING\)\n +Time +2026-11-21 11:00:00Z \(1 hour ago\)$/m,
+      /^ +marathon +STATUS_ODD$/m,
     ]) {
       assert.match(out, line);
     }

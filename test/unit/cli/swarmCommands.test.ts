@@ -162,10 +162,10 @@ describe('recover on the command line', () => {
     const outcome = await run(['recover', 'prod'], world());
     assert.equal(outcome.code, 0);
     assert.match(outcome.out, /^QUORUM LOST: One of three managers answers\.\n/);
-    assert.match(outcome.out, /\n 2\. {2}NEXT {6}Take force {2}\(force\)\n {6}What force does\.\n/);
-    assert.match(outcome.out, /DESTRUCTIVE: The other managers are forgotten\.\n/);
+    assert.match(outcome.out, /\nNEXT: 2\. Take force \[force\]\n {2}What force does\.\n/);
+    assert.match(outcome.out, /Destructive:\n {2}- The other managers are forgotten\.\n/);
     assert.match(outcome.out, /--answer address=10\.0\.0\.1\n/);
-    assert.match(outcome.out, /\n {6}\$ docker force\n/);
+    assert.match(outcome.out, /\n {4}docker force\n/);
     assert.equal(asked(outcome, 'recover'), undefined);
   });
 
@@ -206,7 +206,7 @@ describe('recover on the command line', () => {
     const shown = await run([...argv, '--yes', '--answer', 'unlockKey=x'], locked());
     assert.deepEqual([shown.code, asked(shown, 'recover')], [2, undefined]);
     const told = await run(['recover', 'prod'], locked());
-    assert.match(told.out, /Asks: Unlock key: --answer-env unlockKey=VARIABLE\n/);
+    assert.match(told.out, /Unlock key: --answer-env unlockKey=VARIABLE\n/);
   });
 
   for (const [name, code, flags] of [

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { coreErrors, toErrorInfo } from '../../../src/core/errors';
 import type { ClusterStatus } from '../../../src/core/model';
 import type { Standing, StandingLine } from '../../../src/core/policy/standing';
-import { clusterState, hasFailed, worstFirst } from '../../../src/vscode/clusterState';
-import type { ClusterState, StateFacts } from '../../../src/vscode/clusterState';
+import { clusterState, hasFailed, worstFirst } from '../../../src/sheets/clusterState';
+import type { ClusterState, StateFacts } from '../../../src/sheets/clusterState';
 
 const AT = new Date('2026-05-03T10:00:00Z');
 const problem = toErrorInfo(coreErrors.unexpected({ message: 'The disk said no.' }));

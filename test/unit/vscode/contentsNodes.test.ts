@@ -2,14 +2,12 @@ import assert from 'node:assert/strict';
 import type { ContentsGroup, ContentsItem } from '../../../src/core/model';
 import type { ErrorInfo } from '../../../src/core/errors';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
-import type { Contents } from '../../../src/vscode/store/askedStore';
-import type { GroupNode } from '../../../src/vscode/tree/nodes';
-import {
-  groupChildren,
-  groupFacts,
-  itemChildren,
-  itemFacts,
-} from '../../../src/vscode/tree/contentsNodes';
+import type { ContentsStore } from '../../../src/vscode/store/askedStore';
+import type { SheetNode } from '../../../src/vscode/tree/nodes';
+import { groupNode, itemNode } from '../../../src/vscode/tree/contentsNodes';
+import { rowFacts } from '../../../src/sheets/row';
+
+type Contents = ReturnType<ContentsStore['of']>;
 
 const task = (name: string, state: ContentsItem['state']): ContentsItem => ({
   id: `task/${name}`,
@@ -24,13 +22,21 @@ const web: ContentsItem = {
   children: [task('web.1', 'good'), task('web.2', 'bad')],
 };
 const stacks: ContentsGroup = { id: 'stacks', title: 'Stacks', items: [web, task('db', 'good')] };
-const entry = { key: 'prod' } as ClusterEntry;
-const node: GroupNode = { kind: 'group', entry, group: { id: 'stacks', title: 'Stacks' } };
+const entry = {
+  key: 'prod',
+  config: { name: 'prod' },
+  definition: { capabilities: {} },
+} as ClusterEntry;
 const error: ErrorInfo = { code: 'x.y', category: 'failed', message: 'No.', next: 'Wait.' };
+const group = (contents: Contents) =>
+  groupNode(entry, stacks, { of: () => contents, open: () => undefined, close: () => undefined });
+const below = ({ children }: SheetNode) => (children as () => SheetNode[])();
 const shown = (contents: Contents) =>
-  groupChildren(node, contents).map((child) =>
-    child.kind === 'item' ? child.item.name : child.kind === 'note' ? child.tone : child.kind,
-  );
+  below(group(contents)).map(({ item, kind }) => item?.name ?? kind);
+const words = ({ sheet }: SheetNode) => rowFacts(sheet(new Date()), new Date());
+const groupFacts = (known: ContentsGroup | undefined, contents: Contents) =>
+  words(group(known ? { ...contents, groups: [known] } : contents));
+const itemFacts = (item: ContentsItem) => words(itemNode(entry, '', item));
 
 describe('A group of a cluster’s objects', () => {
   it('says that it is being asked for, then what there is', () => {
@@ -73,12 +79,12 @@ describe('A group of a cluster’s objects', () => {
   });
 
   it('tells objects apart that stand in two places', () => {
-    const [first] = groupChildren(node, { asking: false, groups: [stacks] });
+    const [first] = below(group({ asking: false, groups: [stacks] }));
     assert.ok(first?.kind === 'item');
-    const children = itemChildren(first);
+    const children = below(first);
     assert.deepEqual(
-      children.map(({ under, item }) => [...under, item.id].join('>')),
-      ['stacks>task/web>task/web.1', 'stacks>task/web>task/web.2'],
+      children.map(({ id }) => id),
+      ['group:prod:stacks>task/web>task/web.1', 'group:prod:stacks>task/web>task/web.2'],
     );
   });
 });

@@ -7,9 +7,9 @@ import { planPruneHosted } from '../../../src/core/operations/pruneHosted';
 import { scheduledLabel } from '../../../src/core/policy/hosted';
 import { HostedDecisions } from '../../../src/vscode/prunes';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
-import { hostedFacts } from '../../../src/vscode/tree/hostedNodes';
-import { decisionRow } from '../../../src/vscode/tree/decisionWords';
+import { hostedFacts } from '../../../src/sheets/hosted';
 import { coreContext } from '../core/fakes';
+import { rowFacts } from '../../../src/sheets/row';
 
 const NOW = new Date('2026-11-22T12:00:00.000Z');
 const DAY = 86_400_000;
@@ -81,7 +81,9 @@ describe('What a policy says of backups on a platform', () => {
     const decisions = new HostedDecisions();
     const told = (of: HostedBackup) => {
       const decision = decisions.of(entry('dcos', policy), listed(...backups), of.id, NOW);
-      return [hostedFacts(of, NOW, decision).slice(0, 2), decisionRow(decision)];
+      const facts = hostedFacts(of, { decision }, NOW);
+      const reason = facts.find(([name]) => name === 'Kept' || name === 'To be deleted');
+      return [rowFacts({ facts }, NOW).slice(0, 2), reason?.slice(0, 2)];
     };
     const age = '21 days ago';
     assert.deepEqual(told(newest), [

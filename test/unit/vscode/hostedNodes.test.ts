@@ -3,13 +3,10 @@ import type { ErrorInfo } from '../../../src/core/errors';
 import type { HostedBackup } from '../../../src/core/model';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
 import type { Hosted } from '../../../src/vscode/store/askedStore';
-import {
-  hostedChildren,
-  hostedFacts,
-  hostedGroupFacts,
-} from '../../../src/vscode/tree/hostedNodes';
-import { hostedState } from '../../../src/app/messages/hostedMessages';
-import type { HostedGroupNode } from '../../../src/vscode/tree/nodes';
+import { hostedGroupNode } from '../../../src/vscode/tree/hostedNodes';
+import { hostedFacts, hostedState } from '../../../src/sheets/hosted';
+import type { SheetNode } from '../../../src/vscode/tree/nodes';
+import { rowFacts } from '../../../src/sheets/row';
 
 const now = new Date('2026-05-03T12:00:00Z');
 const ready: HostedBackup = {
@@ -25,13 +22,19 @@ const ready: HostedBackup = {
   facts: [],
 };
 const failed: HostedBackup = { ...ready, id: '8', state: 'failed', stateText: 'FAILED' };
-const entry = { key: 'prod' } as ClusterEntry;
-const group: HostedGroupNode = { kind: 'hostedGroup', entry, title: 'On the Managers' };
+const entry = {
+  key: 'prod',
+  config: { name: 'prod' },
+  definition: { capabilities: {} },
+} as ClusterEntry;
 const error: ErrorInfo = { code: 'ucp.api', category: 'failed', message: 'No.', next: 'Wait.' };
-const shown = (hosted: Hosted) =>
-  hostedChildren(group, hosted).map((node) =>
-    node.kind === 'hosted' ? node.hosted.id : node.kind === 'note' ? node.tone : node.kind,
-  );
+const group = (hosted: Hosted) =>
+  hostedGroupNode(entry, { of: () => hosted, open: () => undefined, close: () => undefined });
+const children = (hosted: Hosted) => (group(hosted).children as () => SheetNode[])();
+const shown = (hosted: Hosted) => children(hosted).map((node) => node.hosted?.id ?? node.kind);
+const groupWords = (hosted: Hosted) => rowFacts(group(hosted).sheet(now), now);
+const backupWords = (backup: HostedBackup) =>
+  rowFacts({ facts: hostedFacts(backup, {}, now) }, now);
 
 describe('Backups on a platform', () => {
   it('are asked for, listed, or said to be none', () => {
@@ -43,7 +46,7 @@ describe('Backups on a platform', () => {
   it('stay when they can’t be asked for again, below the error', () => {
     assert.deepEqual(shown({ asking: false, error }), ['error']);
     assert.deepEqual(shown({ asking: false, error, backups: [ready] }), ['error', '7']);
-    assert.deepEqual(hostedGroupFacts({ asking: false, error, backups: [ready] }), [
+    assert.deepEqual(groupWords({ asking: false, error, backups: [ready] }), [
       '1',
       'not up to date',
     ]);
@@ -53,10 +56,10 @@ describe('Backups on a platform', () => {
     const usage: ErrorInfo = { ...error, category: 'usage', code: 'ucp.apiConnection' };
     const tooOld: ErrorInfo = { ...error, category: 'refused', code: 'ucp.apiTooOld' };
     for (const why of [usage, tooOld]) {
-      const [note] = hostedChildren(group, { asking: false, error: why });
-      assert.ok(note?.kind === 'note' && note.tone === 'empty', why.code);
-      assert.equal(note.text, 'No. Wait.');
-      assert.deepEqual(hostedGroupFacts({ asking: false, error: why }), ['not available']);
+      const [note] = children({ asking: false, error: why });
+      assert.ok(note?.kind === 'empty', why.code);
+      assert.equal(note.sheet(now).title, 'No. Wait.');
+      assert.deepEqual(groupWords({ asking: false, error: why }), ['not available']);
     }
   });
 
@@ -70,32 +73,32 @@ describe('Backups on a platform', () => {
     ]) {
       const refused: ErrorInfo = { ...error, category: 'refused', code };
       assert.deepEqual(shown({ asking: false, error: refused }), ['error'], code);
-      assert.deepEqual(hostedGroupFacts({ asking: false, error: refused }), [], code);
+      assert.deepEqual(groupWords({ asking: false, error: refused }), [], code);
     }
   });
 
   it('are counted by what needs a look', () => {
     const running: HostedBackup = { ...ready, state: 'inProgress' };
-    assert.deepEqual(hostedGroupFacts({ asking: false, backups: [running, failed, ready] }), [
+    assert.deepEqual(groupWords({ asking: false, backups: [running, failed, ready] }), [
       '3',
       '1 in progress',
       '1 failed',
     ]);
-    assert.deepEqual(hostedGroupFacts({ asking: true }), []);
+    assert.deepEqual(groupWords({ asking: true }), []);
   });
 
   it('tell their state in words, and where they lie', () => {
-    assert.deepEqual(hostedFacts(ready, now), [
+    assert.deepEqual(backupWords(ready), [
       'ready',
       '2 hours ago',
       'encrypted',
       'manager1:/var/backups',
     ]);
-    assert.equal(hostedFacts(failed, now)[0], 'failed');
-    assert.equal(hostedFacts({ ...ready, state: 'inProgress' }, now)[0], 'in progress');
+    assert.equal(backupWords(failed)[0], 'failed');
+    assert.equal(backupWords({ ...ready, state: 'inProgress' })[0], 'in progress');
     const { finished: _, ...open } = ready;
-    assert.deepEqual(hostedFacts(open, now).slice(0, 2), ['ready', 'not finished']);
-    assert.deepEqual(hostedFacts({ ...open, state: 'inProgress' }, now)[1], '2 hours ago');
+    assert.deepEqual(backupWords(open).slice(0, 2), ['ready', 'not finished']);
+    assert.deepEqual(backupWords({ ...open, state: 'inProgress' })[1], '2 hours ago');
   });
 
   it('tell how they were made, until when they are kept, and that they are of no use', () => {
@@ -104,14 +107,14 @@ describe('Backups on a platform', () => {
       ...{ automated: true, mode: 'live', restore: true },
     };
     const expires = (hours: number) => new Date(now.getTime() + hours * 3_600_000).toISOString();
-    assert.deepEqual(hostedFacts({ ...kept, expires: expires(5) }, now), [
+    assert.deepEqual(backupWords({ ...kept, expires: expires(5) }), [
       'ready',
       'automated',
       'live',
       'expires in 5 hours',
     ]);
-    assert.equal(hostedFacts({ ...kept, expires: expires(-1) }, now).at(-1), 'expired');
-    assert.equal(hostedFacts({ ...kept, restore: 'It says so.' }, now)[0], 'not restorable');
+    assert.equal(backupWords({ ...kept, expires: expires(-1) }).at(-1), 'expired');
+    assert.equal(backupWords({ ...kept, restore: 'It says so.' })[0], 'not restorable');
   });
 
   it('in a state of which nothing is known have the platform’s own word for it', () => {

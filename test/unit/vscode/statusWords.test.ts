@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import type { ClusterState } from '../../../src/vscode/clusterState';
+import type { ClusterState } from '../../../src/sheets/clusterState';
 import { escapeMarkdown } from '../../../src/text/escape';
-import { nextText, statusWords, wordsOf } from '../../../src/vscode/statusWords';
+import { statusWords, wordsOf } from '../../../src/vscode/statusWords';
+import { nextText } from '../../../src/sheets/clusterState';
 
 // In the zone of whoever runs this, as the words are.
 const NOW = new Date(2026, 4, 3, 10, 0);

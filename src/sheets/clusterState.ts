@@ -2,32 +2,26 @@ import { defined } from '../core/defined';
 import type { ErrorInfo } from '../core/errors';
 import type { Activity } from '../core/operations/activity';
 import type { Standing, StandingLine } from '../core/policy/standing';
-import { timeText } from './text';
-import { vaultTrouble } from './vaultWords';
-import type { ClusterEntry } from './store/clusterStore';
+import { listed } from '../core/sheet';
+import { localTimeText, momentText } from '../text/localTime';
+import { vaultTrouble } from './vault';
+import type { ClusterEntry } from '../app/clusterEntry';
 
 /** One thing about a cluster that a person should look at. */
-export interface StateLine {
-  severity: 'warning' | 'bad';
-  code: string;
+export interface StateLine extends StandingLine {
   /** A few words for a row: "backup missed". */
   words: string;
-  text: string;
-  next: string;
-  /** Of the backup that it is about. */
-  id?: string;
 }
 
 /** How a cluster and its backups stand: what row and status bar tell. */
-export interface ClusterState {
-  /** `none`: no policy asks for anything, and nothing is wrong. */
-  severity: 'good' | 'none' | 'warning' | 'bad';
+export interface ClusterState extends Pick<Standing, 'newest' | 'next'> {
+  /** `none`: there is no policy, and nothing is wrong. */
+  severity: Standing['state'];
   /** Worst first. */
   lines: StateLine[];
-  /** As in `Standing`. */
-  newest?: number;
-  next?: number;
 }
+
+const RANKS = { bad: 0, warning: 1, good: 2, none: 3 };
 
 /** What is known of a cluster: entries of the store have it. */
 export type StateFacts = Pick<ClusterEntry, 'health' | 'vaultError' | 'vaultProblems'>;
@@ -59,36 +53,27 @@ export function clusterState(
   standing: Standing | undefined,
   idle?: Idle,
 ): ClusterState {
-  const lines: StateLine[] = [];
-  // The reason stands before what comes of it.
-  if (idle !== undefined) lines.push(notRunning(idle));
-  if (vaultError !== undefined) {
-    lines.push(lineOf('bad', 'vault', vaultTrouble(vaultError), vaultError));
-  }
   const [problem] = vaultProblems;
-  for (const line of standing?.lines ?? []) {
-    // There are some, and nobody knows how many.
-    if (line.code !== 'noBackup' || problem === undefined) lines.push(standingLine(line));
-  }
-  if (problem !== undefined)
-    lines.push(lineOf('warning', 'manifest', 'manifest not readable', problem));
-  if (health.state === 'unreachable') {
-    const words = health.error.code === 'config.secretMissing' ? 'needs a secret' : 'not reachable';
-    lines.push(lineOf('warning', 'unreachable', words, health.error));
-  } else if (health.state === 'known' && health.status.health === 'noLeader') {
-    lines.push(
+  const error = health.state === 'unreachable' ? health.error : undefined;
+  const status = health.state === 'known' ? health.status : undefined;
+  const words = error?.code === 'config.secretMissing' ? 'needs a secret' : 'not reachable';
+  // The cause comes before its effects.
+  const lines = listed([
+    idle && notRunning(idle),
+    vaultError && lineOf('bad', 'vault', vaultTrouble(vaultError), vaultError),
+    // With a manifest that can't be read, it is not known that there is no backup.
+    ...(standing?.lines ?? []).filter(({ code }) => code !== 'noBackup' || !problem).map(stateLine),
+    problem && lineOf('warning', 'manifest', 'manifest not readable', problem),
+    error && lineOf('warning', 'unreachable', words, error),
+    status?.health === 'noLeader' &&
       lineOf('warning', 'noLeader', 'no leader', {
-        message: health.status.reason ?? 'The cluster has no leader.',
+        message: status.reason ?? 'The cluster has no leader.',
         next: 'Bring its servers back online. Until then, no backup can be made.',
       }),
-    );
-  }
-  lines.sort((a, b) => rank(a.severity) - rank(b.severity));
-  return {
-    severity: lines[0]?.severity ?? (standing === undefined ? 'none' : calm(standing)),
-    lines,
-    ...defined({ newest: standing?.newest, next: standing?.next }),
-  };
+  ]).sort((a, b) => RANKS[a.severity] - RANKS[b.severity]);
+  const { state = 'none', newest, next } = standing ?? {};
+  const severity = lines[0]?.severity ?? (state === 'none' ? state : 'good');
+  return { severity, lines, ...defined({ newest, next }) };
 }
 
 /** Whether a run has ended badly; one that a person cancelled has not. */
@@ -98,11 +83,12 @@ export function hasFailed({ state }: Pick<Activity, 'state'>): boolean {
 
 /** The worst state first; those alike stay in the order of the configuration. */
 export function worstFirst<T extends { state: ClusterState }>(all: readonly T[]): T[] {
-  return [...all].sort((a, b) => rank(a.state.severity) - rank(b.state.severity));
+  return [...all].sort((a, b) => RANKS[a.state.severity] - RANKS[b.state.severity]);
 }
 
-function calm({ state }: Standing): 'good' | 'none' {
-  return state === 'none' ? 'none' : 'good';
+/** When the next scheduled backup is planned. */
+export function nextText(next: number, now: Date): string {
+  return next <= now.getTime() ? 'due now' : momentText(new Date(next).toISOString(), now);
 }
 
 /** Code of what a button can mend. */
@@ -112,20 +98,17 @@ function notRunning({ since }: Idle): StateLine {
   const seen =
     since === undefined
       ? 'none of them has made a backup yet'
-      : `they have made no backup since ${timeText(since.toISOString())}`;
+      : `they have made no backup since ${localTimeText(since.toISOString())}`;
   return lineOf(since === undefined ? 'warning' : 'bad', NOT_RUNNING, 'schedules off', {
     message: `Schedules don't seem to be running: ${seen}.`,
     next: 'Run them in this editor, or start an agent on a server (cluster-backup agent).',
   });
 }
 
-function standingLine(line: StandingLine): StateLine {
-  return { ...line, text: ownTimes(line.text), words: WORDS[line.code] ?? line.text };
-}
-
-/** A person reads the times of their own clock; the core tells those of the world. */
-function ownTimes(text: string): string {
-  return text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, timeText);
+/** The core writes times in UTC; people read them in their own zone. */
+function stateLine(line: StandingLine): StateLine {
+  const text = line.text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, localTimeText);
+  return { ...line, text, words: WORDS[line.code] ?? line.text };
 }
 
 function lineOf(
@@ -135,8 +118,4 @@ function lineOf(
   { message, next }: Pick<ErrorInfo, 'message' | 'next'>,
 ): StateLine {
   return { severity, code, words, text: message, next };
-}
-
-function rank(severity: ClusterState['severity']): number {
-  return { bad: 0, warning: 1, good: 2, none: 3 }[severity];
 }

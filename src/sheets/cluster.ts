@@ -1,0 +1,165 @@
+import type { ClusterEntry } from '../app/clusterEntry';
+import type { PolicyConfig } from '../core/config/policy';
+import type { ClusterStatus, HostedBackup } from '../core/model';
+import { rhythmText } from '../core/retention/interval';
+import { listed } from '../core/sheet';
+import type { Fact, Notice, Tone } from '../core/sheet';
+import { ageText, counted, spanText } from '../text/figures';
+import { nextText } from './clusterState';
+import type { ClusterState } from './clusterState';
+import { newestRestorable } from './hosted';
+import type { RowSheet } from './row';
+import { backupCount, isUnknown, vaultWords } from './vault';
+
+export const HEALTH = {
+  healthy: { word: 'healthy', icon: 'server-environment', tone: 'good' },
+  degraded: { word: 'degraded', icon: 'warning', tone: 'warning' },
+  noLeader: { word: 'no leader', icon: 'error', tone: 'bad' },
+} as const;
+
+/** By the second part of an error's code, which all cluster types share. */
+const FAILURES: Record<string, string> = {
+  denied: 'access denied',
+  noLeader: 'no leader',
+  wrongDatacenter: 'wrong datacenter',
+};
+
+export function healthText({ health }: ClusterEntry): { word: string; icon: string; tone: Tone } {
+  if (health.state === 'known') return HEALTH[health.status.health];
+  if (health.state === 'unknown')
+    return { word: 'connecting…', icon: 'loading~spin', tone: 'info' };
+  const { code } = health.error;
+  return code === 'config.secretMissing'
+    ? { word: 'needs a secret', icon: 'lock', tone: 'warning' }
+    : { word: FAILURES[code.split('.')[1] ?? ''] ?? 'unreachable', icon: 'error', tone: 'bad' };
+}
+
+/** The warnings about the configuration, and those that the cluster reports. */
+export function clusterWarnings({ warnings, health }: ClusterEntry): string[] {
+  return [...new Set([...warnings, ...(health.state === 'known' ? health.status.warnings : [])])];
+}
+
+/**
+ * The state of a cluster.
+ *
+ * @param hosted its backups on the platform, if they were loaded
+ * @param state what its policy reports, if that is known
+ */
+export function clusterSheet(
+  cluster: ClusterEntry,
+  now: Date,
+  hosted?: readonly HostedBackup[],
+  state?: ClusterState,
+): RowSheet {
+  const { config, definition, health } = cluster;
+  const { name, encryption, policy } = config;
+  const { word, icon, tone } = healthText(cluster);
+  // The health and the rows below the cluster show the others.
+  const problems = (state?.lines ?? []).filter(
+    ({ code }) => !['manifest', 'unreachable', 'noLeader'].includes(code),
+  );
+  const flaw = newestFlaw(cluster);
+  const worst = problems[0]?.severity ?? (flaw ? 'warning' : undefined);
+  const warnings = clusterWarnings(cluster);
+  const newest = newestText(cluster, hosted, now);
+  const vault = vaultWords(definition);
+  const error = health.state === 'unreachable' ? health.error : undefined;
+  const key = encryption !== 'none' && ('passphrase' in encryption ? 'passphrase' : 'OpenPGP keys');
+  return {
+    title: name,
+    spoken: `Cluster ${name}${newest && !newest.startsWith('no ') ? ', newest backup' : ''}`,
+    // A healthy cluster shows the state of its backups instead.
+    ...(tone === 'good' && worst ? { icon: 'archive', tone: worst } : { icon, tone }),
+    // A narrow view cuts off the end: the age of the newest backup and the problems come first.
+    words: [
+      newest,
+      (tone === 'bad' || tone === 'warning') && word,
+      ...problems.map(({ words }) => words),
+      flaw,
+      word,
+      definition.title,
+      warnings.length > 0 && counted(warnings.length, 'warning'),
+    ],
+    facts: [
+      ['Cluster type', definition.title],
+      ['Address', definition.secretBinding(config.connection)],
+      ['Health', word],
+      ['Reason', error?.message],
+      ['What to do', error?.next],
+      ...(health.state === 'known' ? statusFacts(health.status, health.at) : []),
+      ['Newest backup', newest ?? 'not loaded yet'],
+      vault && [vault.plural, backupCount(cluster)],
+      vault && ['Vault', config.vault],
+      vault && ['Encryption', key || 'none'],
+      ['Policy', policy && policyText(policy)],
+      ['Next backup', state?.next !== undefined && nextText(state.next, now)],
+      rehearsalFact(cluster, now),
+    ],
+    notices: [
+      ...problems.map(({ severity, text, next }) => ({ tone: severity, title: text, next })),
+      ...warnings.map((title): Notice => ({ tone: 'warning', title })),
+    ],
+  };
+}
+
+function statusFacts({ quorum, servers, ...status }: ClusterStatus, at: Date): Fact[] {
+  const voters =
+    quorum && `${quorum.alive} of ${quorum.total} voters alive, ${quorum.needed} needed`;
+  return [
+    ['Reason', status.reason],
+    ['Version', status.version],
+    ['Datacenter', status.datacenter],
+    ['Leader', status.leader ?? 'none'],
+    ['Quorum', voters],
+    ...servers.map(({ name, address = '', leader, voter, healthy }): Fact => {
+      const role = leader ? 'leader' : voter ? 'follower' : 'non-voter';
+      return [name, `${address} ${role}, ${healthy ? 'healthy' : 'failing'}`];
+    }),
+    ['Last checked', at.toISOString(), { as: 'time' }],
+  ];
+}
+
+/** Undefined if not known: a platform is only asked when its backups are shown, and a vault may be out of reach. */
+function newestText(cluster: ClusterEntry, hosted: readonly HostedBackup[] | undefined, now: Date) {
+  const isHosted = cluster.definition.capabilities.storage === 'hosted';
+  const created = isHosted ? newestRestorable(hosted ?? []) : cluster.backups[0]?.manifest.created;
+  if (created !== undefined) return ageText(created, now);
+  if (isHosted) return hosted && 'no backup that can be restored';
+  return cluster.listed && !isUnknown(cluster) ? 'no backup yet' : undefined;
+}
+
+/** In the same words as a policy, so that a row shows them once. */
+function newestFlaw({ backups: [newest] }: ClusterEntry): string | undefined {
+  if (newest?.state === 'missing') return 'backup file missing';
+  if (newest?.manifest.verification?.result === 'damaged') return 'backup damaged';
+  return newest?.manifest.incomplete && 'backup incomplete';
+}
+
+/** "every day, the newest 7; every week, the newest 4; by hand, the newest 10; 40 in total". */
+function policyText({ schedules = [], manualCount, maxBackups }: PolicyConfig): string {
+  const parts = listed([
+    ...schedules.map(({ interval, count }) => `${rhythmText(interval)}, the newest ${count}`),
+    manualCount !== undefined && `by hand, the newest ${manualCount}`,
+    maxBackups !== undefined && `${maxBackups} in total`,
+  ]);
+  return parts.join('; ') || 'keeps every backup';
+}
+
+function rehearsalFact({ definition, backups, ...vault }: ClusterEntry, now: Date): Fact {
+  const name = 'Rehearsal';
+  const [last] = backups
+    .flatMap(({ manifest }) => manifest.drill ?? [])
+    .sort((one, other) => (one.at < other.at ? 1 : -1));
+  if (last !== undefined) {
+    const result = last.result === 'ok' ? 'succeeded' : 'failed';
+    const took = last.seconds === undefined ? '' : `, took ${spanText(last.seconds)}`;
+    const row = `rehearsal ${result}${took}`;
+    return [name, `${result} ${ageText(last.at, now)}${took}`, { row }];
+  }
+  if (definition.capabilities.hosted?.rehearse) {
+    return [name, 'runs on the platform, see the Activity view for results'];
+  }
+  if (!definition.scratch) return [name, "this cluster type can't be rehearsed here"];
+  const isKnown = vault.listed && !vault.vaultError;
+  return [name, isKnown ? 'none yet' : 'not known, because the vault was not read'];
+}

@@ -1,0 +1,269 @@
+import type { ErrorInfo } from '../core/errors';
+import type { HostedBackup, HostedPart, HostedRestore, HostedState } from '../core/model';
+import type { SystemDefinition } from '../core/ports';
+import type { RetentionDecision } from '../core/retention/decide';
+import { listed } from '../core/sheet';
+import type { Fact, Notice, Sheet, Table, Tone } from '../core/sheet';
+import { ageText, bytesText, spanText } from '../text/figures';
+import { localTimeText } from '../text/localTime';
+import { timeText } from '../text/terminal';
+import type { RowSheet } from './row';
+
+/** A backup on a platform, and its cluster. */
+export interface HostedSubject {
+  entry: { definition: SystemDefinition; config: { name: string } };
+  hosted: HostedBackup;
+  /** What the policy decided, if it prunes on the platform. */
+  decision?: RetentionDecision | undefined;
+}
+
+/** A backup, a component or a restore. */
+type WithState = Omit<HostedPart, 'name'>;
+
+export const HOSTED_STATES: Record<HostedState, { word: string; icon: string; tone: Tone }> = {
+  inProgress: { word: 'in progress', icon: 'sync', tone: 'info' },
+  ready: { word: 'ready', icon: 'pass', tone: 'good' },
+  failed: { word: 'failed', icon: 'error', tone: 'bad' },
+  restoring: { word: 'being restored', icon: 'history', tone: 'info' },
+  deleting: { word: 'being deleted', icon: 'trash', tone: 'info' },
+  unknown: { word: 'state unknown', icon: 'question', tone: 'warning' },
+};
+
+/** A state in words. `text` adds the platform's own word. @param ready the word for a success */
+export function hostedState({ state, stateText, error }: WithState, ready = 'ready') {
+  const known = HOSTED_STATES[state];
+  const word = state === 'ready' ? ready : (state === 'unknown' && stateText) || known.word;
+  const text = stateText === '' || stateText === word ? word : `${word} (${stateText})`;
+  const noReason = state === 'failed' ? 'The platform does not say why it failed.' : undefined;
+  return { ...known, word, text, reason: error ?? noReason };
+}
+
+const either = (value: boolean | undefined, yes = 'yes', no = 'no') =>
+  value === undefined ? undefined : value ? yes : no;
+
+export const madeBy = ({ automated }: HostedBackup) => either(automated, 'automated', 'manual');
+
+const isUnusable = ({ state, restore }: HostedBackup) =>
+  state === 'ready' && typeof restore === 'string';
+
+/** If a platform has no labels, the time is a better title than the ID. */
+export function hostedLabel({ entry, hosted: { created, name } }: HostedSubject): string {
+  const isNameless = entry.definition.capabilities.modes.every(({ unlabelled }) => unlabelled);
+  return isNameless && created !== undefined ? localTimeText(created).slice(0, 16) : name;
+}
+
+/** Everything that the platform reports, in the order of a row. @param options.group what its groups are called */
+export function hostedFacts(
+  backup: HostedBackup,
+  { group, decision }: Pick<HostedSubject, 'decision'> & { group?: string | undefined },
+  now: Date,
+): Fact[] {
+  const { id, name, state, finished, encrypted, where, restore, expires } = backup;
+  const { word, text } = hostedState(backup);
+  // A platform that reports whether a backup can be restored may not report when it finished.
+  const isUnfinished = finished === undefined && restore === undefined;
+  const left = (Date.parse(expires ?? '') - now.getTime()) / 1000;
+  const reported = new Map(backup.facts);
+  const expiry = expires && (left > 0 ? `expires in ${spanText(left)}` : 'expired');
+  const possible = (can?: true | string) =>
+    can === true ? 'possible' : can && `not possible: ${can}`;
+  return [
+    ['ID', id, { as: 'code' }],
+    ['Name', name !== id && name],
+    [group ?? 'Group', backup.group],
+    ['State', text, { row: isUnusable(backup) ? 'not restorable' : word }],
+    ['Finished', isUnfinished && 'not finished', { row: state === 'ready' || state === 'unknown' }],
+    decision?.keep === false
+      ? ['To be deleted', decision.why, { row: 'will be deleted at the next prune' }]
+      : ['Kept', decision?.why],
+    ['Created', backup.created, { as: 'time', row: true }],
+    ['Finished', finished, { as: 'time' }],
+    ['Size', backup.bytes, { as: 'bytes', row: true }],
+    ['Encrypted', either(encrypted), { row: encrypted && 'encrypted' }],
+    ['Origin', madeBy(backup), { row: true }],
+    ['Mode', reported.get('Mode') ?? backup.mode, { row: backup.mode }],
+    ['Expires', reported.get('Expires') ?? expires, { row: expiry }],
+    ['Location', where, { row: where !== backup.group }],
+    ['Restore', possible(restore)],
+    ['Download', possible(backup.fetch)],
+    ...backup.facts.filter(([fact]) => fact !== 'Mode' && fact !== 'Expires'),
+  ];
+}
+
+function verdictOf({ entry, hosted }: HostedSubject): Notice {
+  const { state, restore } = hosted;
+  const { tone, icon, word, reason } = hostedState(hosted);
+  const restores = entry.definition.capabilities.hosted?.restore === true;
+  if (state === 'failed') return { tone, title: 'This backup failed', text: reason };
+  if (tone === 'info') return { tone, icon, title: `This backup is ${word}`, text: reason };
+  if (restores && restore !== true) {
+    const text = restore ?? 'The platform does not report whether this backup can be restored.';
+    return { tone: 'warning', title: 'This backup can’t be restored now', text, next: reason };
+  }
+  if (state === 'unknown') {
+    return { tone, icon, title: `Unknown state: the platform reports “${word}”`, text: reason };
+  }
+  const text = `This backup ${restores ? 'can be restored' : 'is stored on the platform'}.`;
+  return { tone, title: 'Ready', text, next: reason };
+}
+
+/** The part of the sheet for a row and its tooltip. */
+export function hostedRow(subject: HostedSubject, now: Date): RowSheet {
+  const { entry, hosted, decision } = subject;
+  const title = hostedLabel(subject);
+  const { group } = entry.definition.capabilities.hosted ?? {};
+  const [, ...facts] = hostedFacts(hosted, { group, decision }, now);
+  return {
+    ...(isUnusable(hosted) ? { tone: 'warning' } : HOSTED_STATES[hosted.state]),
+    title,
+    spoken: `Backup ${title}`,
+    verdict: verdictOf(subject),
+    // Last, because the ID is copied and searched for, not read.
+    facts: [...facts, ['ID', hosted.id, { as: 'code', row: title !== hosted.name }]],
+  };
+}
+
+/** A component of a backup or of a restore, or the restore itself. */
+export function partRow(part: HostedPart | HostedRestore): RowSheet {
+  const { name, at }: Partial<HostedPart & HostedRestore> = part;
+  const { tone, icon, word, text, reason } = hostedState(part, name ? 'ready' : 'done');
+  return {
+    tone,
+    icon,
+    title: name ?? 'Restore',
+    spoken: name && `Component ${name}`,
+    facts: [
+      ['State', text, { row: word }],
+      ['Time', at, { as: 'time', row: true }],
+      ['Error', reason, { row: part.error }],
+    ],
+  };
+}
+
+/** How the last request to the platform went. */
+export interface ListingState {
+  /** The platform no longer lists the backup. */
+  gone?: boolean;
+  asking?: boolean;
+  error?: ErrorInfo | undefined;
+}
+
+function outdatedNotice({ gone, asking, error }: ListingState): Notice | undefined {
+  const outdated = { tone: 'warning', next: 'The last known details are shown below.' } as const;
+  if (gone) {
+    const text = 'It was deleted, or it has expired.';
+    return { ...outdated, icon: 'trash', title: 'No longer listed by the platform', text };
+  }
+  const title = asking ? 'Loading from the platform…' : 'Could not load from the platform';
+  return error && { ...outdated, title, text: `${error.message} ${error.next}`, code: error.code };
+}
+
+/** A backup on a platform, for its page and for `show`. */
+export function hostedSheet(subject: HostedSubject & ListingState, now: Date): Sheet {
+  const { entry, hosted, gone = false } = subject;
+  const { parts = [], restores = [], restore } = hosted;
+  const platform = entry.definition.capabilities.hosted;
+  const where = platform?.title.toLowerCase() ?? '';
+  const restorable = !gone && restore === true;
+  const partFact = (part: HostedPart): Fact => {
+    const { text, reason } = hostedState(part);
+    return [part.name, text, { detail: reason }];
+  };
+  const restoreNotices = restores.map((one, at): Notice => {
+    const { tone, icon, text, reason } = hostedState(one, 'done');
+    const facts: Fact[] = [['Time', one.at, { as: 'time' }], ...one.parts.map(partFact)];
+    return { tone, icon, title: `Restore ${restores.length - at}: ${text}`, text: reason, facts };
+  });
+  return {
+    title: hostedLabel(subject),
+    subtitle: `${entry.definition.title}, cluster ${entry.config.name} · ${where}`,
+    verdict: outdatedNotice(subject) ?? verdictOf(subject),
+    facts: [['Covers', platform?.covers], ...hostedFacts(hosted, platform ?? {}, now)],
+    sections: [
+      { id: 'parts', title: 'Components', facts: parts.map(partFact) },
+      { id: 'restores', title: 'Restores of this backup', notices: restoreNotices },
+    ],
+    actions: [
+      platform?.restore && {
+        id: 'restore',
+        title: 'Restore…',
+        icon: 'history',
+        primary: restorable,
+        disabled: !restorable,
+        hint: restore === true ? 'Shows a plan and asks before anything is changed' : restore,
+      },
+      platform?.restore && {
+        id: 'plan',
+        title: 'Show Plan',
+        icon: 'beaker',
+        disabled: gone,
+        hint: 'Shows what a restore would do. Nothing is changed',
+      },
+      platform?.fetch && {
+        id: 'fetch',
+        title: 'Download to Vault…',
+        icon: 'desktop-download',
+        disabled: gone || hosted.fetch !== true,
+      },
+      { id: 'copyId', title: 'Copy ID', icon: 'copy' },
+      { id: 'refresh', title: 'Refresh', icon: 'refresh', busy: subject.asking },
+      platform?.remove && {
+        id: 'remove',
+        title: 'Delete…',
+        icon: 'trash',
+        disabled: gone || hosted.state === 'deleting',
+        hint: 'Deletes the backup permanently from the platform, after you confirm',
+      },
+    ],
+  };
+}
+
+/** A list of backups. A column without any value is left out. @param options.wide adds the platform's own facts */
+export function hostedTable(
+  backups: readonly HostedBackup[],
+  { group, wide }: { group?: string | undefined; wide?: boolean | undefined },
+  now: Date,
+): Table {
+  const word = (of: WithState) => (of.state === 'failed' ? 'FAILED' : hostedState(of).word);
+  const records = backups.map((backup) => {
+    const { id, name, created, bytes, restore, restores: [last, ...earlier] = [] } = backup;
+    return new Map<string, string | undefined>([
+      [group ?? 'Group', group && (backup.group ?? '-')],
+      ['ID', id],
+      ['Name', name === id ? undefined : name],
+      ['State', word(backup)],
+      ['Components', backup.parts?.map((part) => `${part.name}: ${word(part)}`).join(', ')],
+      ['Restores', last && word(last) + (earlier.length > 0 ? `, ${earlier.length} before` : '')],
+      ['Origin', madeBy(backup)],
+      ['Created', created ? timeText(created) : '-'],
+      ['Age', created ? ageText(created, now) : '-'],
+      ['Size', bytes === undefined ? '-' : bytesText(bytes)],
+      ['Encrypted', either(backup.encrypted)],
+      ['Restorable', restore && either(restore === true)],
+      ['Location', backup.where],
+      ...(wide ? backup.facts : []),
+    ]);
+  });
+  const all = new Set(records.flatMap((record) => [...record.keys()]));
+  const titles = [...all].filter((title) => records.some((record) => record.get(title)));
+  return {
+    id: 'hosted',
+    title: '',
+    noun: ['backup', 'backups'],
+    columns: titles.map((title) => (title === 'Size' ? { title, figures: 'bytes' } : { title })),
+    rows: records.map((record) => ({ cells: titles.map((title) => record.get(title) || '-') })),
+  };
+}
+
+/** The errors of a backup and of its components, one sentence each. */
+export function hostedProblems({ name, error, parts = [] }: HostedBackup): string[] {
+  return listed([
+    error && `${name} failed: ${error}`,
+    ...parts.map((part) => part.error && `${part.name} of ${name} failed: ${part.error}`),
+  ]);
+}
+
+/** When the newest backup that can be restored was made. */
+export function newestRestorable(backups: readonly HostedBackup[]): string | undefined {
+  return backups.find(({ restore, created }) => restore === true && created !== undefined)?.created;
+}

@@ -1,0 +1,136 @@
+import type { Recovery, RecoveryQuestion, RecoveryStep } from '../core/recovery';
+import { errorNotice } from '../core/sheet';
+import type { Notice, Question, Sheet } from '../core/sheet';
+
+/** A recovery as the editor knows it. It contains no secret. */
+export interface RecoveryState {
+  cluster: string;
+  /** The last one that was read. */
+  recovery?: Recovery;
+  /** ISO time at which it was read. */
+  at?: string;
+  busy?: { kind: 'reading' } | { kind: 'asked' | 'running'; step: string };
+  problem?: Parameters<typeof errorNotice>[0];
+  /** Title of the step that has just run. */
+  taken?: string;
+  /** By the key of the question. */
+  answers?: Record<string, string>;
+  /** Part of each key: an answer for one engine is not meant for the next. */
+  stepsRun?: number;
+}
+
+export const RECOVERY_VERDICTS: Record<Recovery['state'], Notice> = {
+  healthy: { tone: 'good', badge: 'Healthy', title: 'Healthy' },
+  degraded: { tone: 'warning', badge: 'Degraded', title: 'Working, but not fully recovered' },
+  lost: { tone: 'bad', badge: 'Quorum lost', title: 'The quorum is lost' },
+};
+
+const STEP_STATES: Record<RecoveryStep['state'], Omit<Notice, 'title'>> = {
+  done: { tone: 'good', badge: 'Done' },
+  next: { tone: 'warning', icon: 'arrow-circle-right', badge: 'Next' },
+  waiting: { tone: 'info', icon: 'circle-large-outline', badge: 'Later' },
+  optional: { tone: 'info', icon: 'circle-large-outline', badge: 'Optional' },
+  blocked: { tone: 'bad', badge: 'Blocked' },
+};
+
+const HANDOVERS = {
+  backup: { title: 'Back Up…', icon: 'cloud-download' },
+  restore: { title: 'Restore from a Backup…', icon: 'history' },
+};
+
+/** How the command line answers a question. */
+export function answerFlag({ field, value, options, secret }: RecoveryQuestion): string {
+  if (secret) return `--answer-env ${field}=VARIABLE`;
+  return `--answer ${field}=${value || (options?.map((one) => one.value).join('|') ?? 'VALUE')}`;
+}
+
+/** The questions of a step, with the answers that apply now. */
+export function stepQuestions(step: RecoveryStep, page?: RecoveryState) {
+  return (step.questions ?? []).map((question) => {
+    const key = `${page?.stepsRun ?? 0}.${step.id}.${question.field}`;
+    const given = page?.answers?.[key];
+    const isOffered = question.options?.some(({ value }) => value === given) ?? true;
+    const value = (isOffered ? given : undefined) ?? question.value ?? '';
+    const disabled = page?.busy !== undefined;
+    return { ...question, key, value, disabled, flag: answerFlag(question) } satisfies Question;
+  });
+}
+
+/** A page asks only for steps that can run now, and never for a secret. A terminal lists all questions. */
+export function recoverySteps(recovery: Recovery, page?: RecoveryState): Notice[] {
+  const current = recovery.steps.find(({ state }) => state === 'next');
+  return recovery.steps.map((step, at) => {
+    const { id, state, automatic, destructive, handover, commands } = step;
+    const isOffered = state === 'next' || state === 'optional';
+    const canRun = isOffered && automatic;
+    const questions = stepQuestions(step, page);
+    const button = { on: id, busy: page?.busy !== undefined };
+    const warning = { title: 'Destructive', lines: [step.consequence ?? 'This cannot be undone.'] };
+    return {
+      ...STEP_STATES[state],
+      title: `${at + 1}. ${step.title}`,
+      code: id,
+      text: automatic ? step.detail : `${step.detail} Do this by hand.`,
+      // The state of the engines is read first, until the cluster is healthy.
+      collapsed: state !== 'next' && (id !== 'look' || recovery.state === 'healthy'),
+      groups: [destructive && state !== 'done' && warning],
+      facts: [['Reason', step.reason], ...(step.facts ?? [])],
+      questions: questions.filter(({ secret }) => page === undefined || (canRun && !secret)),
+      commands: [automatic && commands.length > 0 && '# To do this by hand:', ...commands],
+      actions: [
+        canRun && {
+          ...button,
+          id: 'take',
+          title: destructive || questions.some(({ secret }) => secret) ? 'Run Step…' : 'Run Step',
+          icon: 'play',
+          primary: step === current,
+          hint: destructive ? 'Asks you to confirm before anything is changed' : step.title,
+          command: `--step ${id}`,
+        },
+        isOffered && handover && { ...button, id: 'handover', ...HANDOVERS[handover] },
+      ],
+    };
+  });
+}
+
+/** What is happening now, or has just happened. */
+function activityNotice({ busy, problem, taken }: RecoveryState): Notice | undefined {
+  if (busy?.kind === 'reading') {
+    const text = 'A manager that has lost its leader takes up to 25 seconds to answer.';
+    return { tone: 'info', icon: 'sync', title: 'Checking the engines', text };
+  }
+  if (busy?.kind === 'asked') {
+    const text = 'Nothing has been changed. Answer the dialog to continue.';
+    return { tone: 'info', icon: 'question', title: `“${busy.step}” waits for your answer`, text };
+  }
+  if (busy) {
+    const text = 'You can also follow or cancel it in the notification.';
+    return { tone: 'info', icon: 'sync', title: `“${busy.step}” is running`, text };
+  }
+  if (problem) return errorNotice(problem);
+  const text = 'The current state is shown below.';
+  return taken ? { tone: 'good', title: `Done: ${taken}`, text } : undefined;
+}
+
+/** The recovery of a lost quorum. `focus` is the title of the step to run now. */
+export function quorumSheet(page: RecoveryState): Sheet & { focus: string | undefined } {
+  const { cluster, recovery, at, busy } = page;
+  const state = recovery && { ...RECOVERY_VERDICTS[recovery.state], text: recovery.summary };
+  const activity = activityNotice(page);
+  return {
+    title: `Recover cluster: ${cluster}`,
+    subtitle: 'You can close this page and open it again at any time. It shows the current state.',
+    verdict: activity ?? state,
+    notices: [activity && state],
+    focus: recovery?.steps.find((step) => step.state === 'next')?.title,
+    sections: [
+      { id: 'steps', title: 'Steps', notices: recovery && recoverySteps(recovery, page) },
+      { id: 'checked', title: 'Details', facts: [['Checked', at, { as: 'time' }]] },
+    ],
+    actions: [
+      busy === undefined || busy.kind === 'asked'
+        ? { id: 'refresh', title: 'Refresh', icon: 'refresh', busy: busy !== undefined }
+        : { id: 'cancel', title: 'Cancel', icon: 'circle-slash' },
+    ],
+  };
+}

@@ -1,0 +1,23 @@
+import { knownFacts, listed } from '../core/sheet';
+import type { List, Notice, Sheet } from '../core/sheet';
+import { ageText, bytesText } from '../text/figures';
+
+/** A sheet that is also a row of a tree or a pick. */
+export interface RowSheet extends Sheet, Partial<Pick<Notice, 'tone' | 'icon'>> {
+  /** What the row shows before its facts. */
+  words?: List<string>;
+  /** Replaces the title for screen readers: "Volumes of prod". */
+  spoken?: string | undefined;
+  /** What screen readers read last. */
+  spokenHint?: string | undefined;
+}
+
+/** What a row shows next to its title. */
+export function rowFacts({ words, facts }: Pick<RowSheet, 'words' | 'facts'>, now: Date): string[] {
+  const texts = knownFacts(facts).map(([, value, { as, row }]) => {
+    if (row !== true) return row;
+    if (as === 'time') return ageText(value, now);
+    return as === 'bytes' ? bytesText(Number(value)) : String(value);
+  });
+  return [...new Set(listed([...(words ?? []), ...texts]))].filter(Boolean);
+}
