@@ -1,105 +1,117 @@
 import { basename } from 'node:path';
 import { defined } from '../core/defined';
-import { coreErrors } from '../core/errors';
-import type { ErrorInfo } from '../core/errors';
+import { coreErrors, isClusterBackupError } from '../core/errors';
+import { openPlain } from '../core/operations/source';
+import type { StoredSource } from '../core/operations/source';
+import { checkStored } from '../core/operations/verifySource';
 import type {
   DecryptionSecrets,
-  Inspected,
-  InspectReader,
+  InspectedFile,
+  Inspector,
   KeysQuery,
-  ReadFile,
   RunContext,
   SnapshotChecker,
-  SnapshotReport,
+  TextForm,
+  TextsReader,
 } from '../core/ports';
 import { FileByBytes } from '../systems/byBytes';
 import { formatById, formatOfFile, usualFormat } from '../systems/formats';
-import { bytesText } from '../text/figures';
-import { fields, encryptionText, holdsText } from '../text/terminal';
-import { openKnown } from './parts';
+import { damaged, verified } from '../systems/shared/sheetParts';
+import { encryptor, openKnown } from './parts';
 import type { SourceRef } from './parts';
 import { readThrough } from './readThrough';
 
-/** What `inspect` prints of a backup. */
-export interface InspectedBackup extends Inspected {
-  document: object;
-  /** Set for a damaged one: what is wrong with it. The rest is what could be read. */
-  error?: ErrorInfo;
+interface Request {
+  source: SourceRef;
+  decryption: DecryptionSecrets;
 }
 
-export interface Inspections {
-  /**
-   * @param p.keys are added up, where the format has some
-   * @throws `core.needsPassphrase`, `core.needsKey`, `openpgp.wrongPassphrase`, `core.unsupported` where it has no keys
-   */
-  inspect(
-    p: { source: SourceRef; decryption: DecryptionSecrets; keys?: KeysQuery | undefined },
-    c: RunContext,
-  ): Promise<InspectedBackup>;
+interface InspectRequest extends Request {
+  /** How to add up the keys. */
+  keys?: KeysQuery | undefined;
+  /** Set by the page: the format of its editor, for a file whose bytes and name show none. */
+  editorFormat?: string;
 }
 
-export function createInspections(): Inspections {
-  return {
-    async inspect({ source, decryption, keys }, context) {
-      const stored = await openKnown(source, context.log);
-      const { name, backup } = stored;
-      const manifest = backup?.manifest;
-      const path = source.kind === 'file' ? source.path : (backup?.path ?? name);
-      const format = await formatById(manifest?.format ?? formatOfFile(name) ?? usualFormat);
-      const reader = new FileByBytes<SnapshotChecker & Partial<InspectReader>>(
-        format,
-        basename(path),
-        (of, kind) => {
-          if (keys !== undefined && of.keyed !== true) {
-            throw coreErrors.unsupported({ message: `${name} has no keys (${of.title}).` });
-          }
-          const file = { kind, path: source.kind === 'file' ? path : undefined };
-          return of.inspector?.(file, keys) ?? of.checker();
-        },
-      );
-      const { encryption, verification, error } = await readThrough(
-        stored,
-        decryption,
-        reader,
-        context,
-      );
-      const { kind } = reader;
-      // Of standard input it is known only now.
-      const { size } = stored;
-      const report = await reader.partial();
-      const read = {
-        ...{ path, size, kind, manifest, encryption, error },
-        now: context.clock.now(),
-      };
-      const { document, ...told } = (await reader.reader()).inspected?.(read) ?? {
-        text: plainText(read, report),
-      };
-      return {
-        ...told,
-        document: {
-          product: kind,
-          encryption,
-          storedBytes: size,
-          verification,
-          report,
-          ...document,
-        },
-        ...defined({ error }),
-      };
+/** Operations that read a backup once. They throw `core.needsPassphrase`, `core.needsKey` and `openpgp.wrongPassphrase`. */
+export const inspections = { inspect, backupText };
+export type Inspections = typeof inspections;
+
+function assumedFormat({ backup, name }: StoredSource, fallback = usualFormat) {
+  return formatById(backup?.manifest.format ?? formatOfFile(name) ?? fallback);
+}
+
+/** Describes a backup; damage is part of the result. @throws `core.unsupported` if keys are requested and it has none */
+async function inspect(request: InspectRequest, context: RunContext): Promise<InspectedFile> {
+  const { source, decryption, keys, editorFormat } = request;
+  const forPage = editorFormat !== undefined;
+  const stored = await openKnown(source, context.log);
+  const { name, backup } = stored;
+  const plainPath = source.kind === 'file' ? source.path : undefined;
+  const path = plainPath ?? backup?.path ?? name;
+  let format = await assumedFormat(stored, editorFormat);
+  type Reader = SnapshotChecker & Partial<Inspector>;
+  const reader = new FileByBytes<Reader>(format, basename(path), (detected, kind) => {
+    format = detected;
+    if (keys !== undefined && !format.keyed) {
+      throw coreErrors.unsupported({ message: `${name} has no keys (${format.title}).` });
+    }
+    return format.inspector?.({ kind, path: plainPath, forPage }, keys) ?? format.checker();
+  });
+  const result = await readThrough(stored, decryption, reader, context);
+  const { encryption, verification, error } = result;
+  const report = await reader.partial();
+  const read = { manifest: backup?.manifest, error, now: context.clock.now() };
+  const description = (await reader.reader()).describe?.(read) ?? {
+    browsable: format.reader !== undefined,
+    sheet: {
+      title: format.title,
+      verdict: error ? damaged(error) : verified('All data was read, and the backup is intact.'),
+      figures: Object.entries(report.counts).map(([noun, count]) => [count, noun] as const),
     },
   };
+  description.notRestorable ??= error && 'Only an intact backup can be restored.';
+  // The size of standard input is known only now.
+  const { size } = stored;
+  const common = { product: reader.kind, encryption, storedBytes: size, verification, report };
+  const document = forPage ? {} : { ...common, ...description.document };
+  return { ...description, ...result, path, size, backup, document };
 }
 
-/** Of a backup whose system has no words of its own for it. */
-function plainText(
-  { kind, path, size, encryption, error }: ReadFile,
-  { counts }: SnapshotReport,
-): string {
-  return fields([
-    ['Kind', kind.title],
-    ['Contents', holdsText(undefined, counts)],
-    ['File', `${path}, ${bytesText(size)}`],
-    ['Encrypted', encryptionText(encryption)],
-    ['Verified', error === undefined ? 'intact' : 'DAMAGED: only the readable part is shown'],
-  ]);
+/**
+ * The text of one object, for which only the beginning of the backup may be read; without an ID, all of a backup that is one text.
+ *
+ * @returns no `text` if the backup has no such object
+ * @throws the damage, if it comes before the texts
+ */
+async function backupText(
+  { source, decryption, id, as }: Request & { id?: string | undefined; as: TextForm },
+  context: RunContext,
+): Promise<{ text?: string; created?: string }> {
+  const stored = await openKnown(source, context.log);
+  const { name } = stored;
+  const reader = new FileByBytes<TextsReader>(await assumedFormat(stored), name, (format) => {
+    if (format.texts !== undefined) return format.texts();
+    throw coreErrors.unsupported({ message: `${name} has no texts to show (${format.title}).` });
+  });
+  const plain = await openPlain(stored, await encryptor(), decryption, context, 'Reading');
+  const hasAll = () => reader.chosen?.hasAll === true;
+  try {
+    for await (const chunk of plain.stream as AsyncIterable<Buffer>) {
+      await reader.push(chunk);
+      if (hasAll()) break;
+    }
+    if (!hasAll()) {
+      await reader.finish();
+      checkStored(stored, plain.storedSha256(), plain.storedBytes());
+    }
+  } catch (error) {
+    // Of a damaged one, what came before can be read, where that tells something.
+    const { created, hasAll: has } = reader.chosen ?? {};
+    if (!isClusterBackupError(error) || has === undefined || created === undefined) throw error;
+  } finally {
+    plain.stream.destroy();
+  }
+  const texts = await reader.reader();
+  return defined({ text: texts.text(id, as), created: texts.created });
 }

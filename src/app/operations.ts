@@ -23,17 +23,13 @@ import { createClusterOperations } from './clusterOperations';
 import type { ClusterOperations } from './clusterOperations';
 import { createContents } from './contents';
 import type { ContentsOperations } from './contents';
-import { createInspections } from './inspections';
+import { inspections } from './inspections';
 import type { Inspections } from './inspections';
 import { encryptor, formatOf, openSource, withParts } from './parts';
 import type { SourceRef } from './parts';
 import type { ResolvedCluster } from './resolvedCluster';
-import { createSummaries } from './summaries';
-import type { Summaries } from './summaries';
 import { createCopyOperations } from './copyOperations';
 import type { CopyOperations } from './copyOperations';
-import { createTexts } from './texts';
-import type { Texts } from './texts';
 import { createHostedOperations } from './hostedOperations';
 import type { HostedOperations } from './hostedOperations';
 import { createPassphraseOperations } from './passphraseOperations';
@@ -62,8 +58,6 @@ export interface Operations
     HostedOperations,
     Inspections,
     ContentsOperations,
-    Summaries,
-    Texts,
     CopyOperations,
     RehearsalOperations,
     PassphraseOperations,
@@ -137,10 +131,8 @@ export function createOperations(options: OperationsOptions): Operations {
     ...createClusterOperations(place),
     ...createVaultOperations(place),
     ...createHostedOperations(place),
-    ...createInspections(),
+    ...inspections,
     ...createContents(place),
-    ...createSummaries(),
-    ...createTexts(),
     ...createCopyOperations(place),
     ...createRehearsal(place),
     ...createPassphraseOperations(),

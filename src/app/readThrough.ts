@@ -46,16 +46,9 @@ export async function readThrough(
     plain.stream.destroy();
     checker.destroy();
   }
-  return { encryption: plain.encryption, ...checked(error, context) };
-}
-
-/** What a check comes to. */
-export function checked(
-  error: ErrorInfo | undefined,
-  { clock }: Pick<RunContext, 'clock'>,
-): Pick<ReadThrough, 'verification' | 'error'> {
-  const by = { at: clock.now().toISOString(), by: VERSION };
-  if (error === undefined) return { verification: { ...by, result: 'ok' } };
+  const { encryption } = plain;
+  const by = { at: context.clock.now().toISOString(), by: VERSION };
+  if (error === undefined) return { encryption, verification: { ...by, result: 'ok' } };
   const { code, message } = error;
-  return { verification: { ...by, result: 'damaged', code, message }, error };
+  return { encryption, verification: { ...by, result: 'damaged', code, message }, error };
 }

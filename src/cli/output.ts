@@ -59,7 +59,8 @@ export class Output {
   /** A sheet as wide as the terminal. Secrets are masked first, because wrapping could split them. */
   sheetText(sheet: Partial<Sheet>, now = new Date()): string {
     const width = this.terminal.isTerminal.stdout ? this.terminal.columns() : Infinity;
-    return renderSheet(JSON.parse(this.maskedJson(sheet)) as Sheet, { width, now });
+    const masked = this.secrets.size === 0 ? sheet : (JSON.parse(this.maskedJson(sheet)) as Sheet);
+    return renderSheet(masked, { width, now });
   }
 
   /** A result that has a form of its own and is printed as it is. */

@@ -1,18 +1,10 @@
-import type { Backup } from '../core/model';
 import { isHostedMode } from '../core/policy/hosted';
 import { policyBackup } from '../core/policy/policyBackup';
 import { decide } from '../core/retention/decide';
 import { isCheckOverdue } from '../core/schedule/checks';
+import type { PolicyFacts } from '../sheets/backup';
 import type { FoundBackup } from './backups';
 import type { Cli } from './cli';
-
-/** What the policy of its cluster says of a backup. */
-export interface PolicyFacts {
-  keep: boolean;
-  holds: readonly string[];
-  why: string;
-  checkOverdue: boolean;
-}
 
 /** By the backups' ids; nothing of clusters without a policy, and of those whose policy is about the platform's side. */
 export async function policyFacts(
@@ -40,21 +32,4 @@ export async function policyFacts(
     });
   }
   return facts;
-}
-
-/** The same of one backup, for which all others of its cluster are read. */
-export async function policyFactsOf(
-  cli: Cli,
-  found: FoundBackup,
-): Promise<PolicyFacts | undefined> {
-  const { cluster, id } = found.backup.manifest;
-  const vault = await cli.services.openVault(found.vault, cli.context.log);
-  const all = (await vault.list(cluster)).map((backup) => ({ vault: found.vault, backup }));
-  return (await policyFacts(cli, all)).get(id);
-}
-
-/** What holds a backup, in a word or two: `1d, 1w`, `pin`, `nothing`. */
-export function heldBy({ manifest }: Backup, facts: PolicyFacts | undefined): string {
-  if (facts === undefined) return manifest.pin === true ? 'pin' : '-';
-  return facts.keep ? facts.holds.join(', ') : 'nothing';
 }

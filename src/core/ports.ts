@@ -7,7 +7,6 @@ export * from './ports/adapter';
 export * from './ports/snapshot';
 export * from './ports/contents';
 export * from './ports/format';
-export * from './ports/summary';
 export * from './ports/inspect';
 export * from './ports/encryption';
 export * from './ports/vault';

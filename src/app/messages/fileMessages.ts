@@ -1,13 +1,9 @@
 import type { FilesLeft } from '../../core/contents/searchFiles';
 import type { ErrorInfo } from '../../core/errors';
-import type { ContentsEntry, ContentsSort, ProgressUpdate } from '../../core/ports';
-import type { OpenedBackup } from '../summaries';
+import type { ContentsEntry, ContentsSort, InspectedFile, ProgressUpdate } from '../../core/ports';
 
 /** An error as it is shown: what is only for the log stays there. */
 export type ShownError = Omit<ErrorInfo, 'detail'>;
-
-/** A backup as its page shows it. */
-export type ShownBackup = Omit<OpenedBackup, 'error'> & { error?: ShownError };
 
 /** Where the reading of a file stands. */
 export type FileState =
@@ -16,17 +12,16 @@ export type FileState =
   | { kind: 'locked'; by: 'passphrase' | 'openpgp'; wrong: boolean }
   | { kind: 'cancelled' }
   | { kind: 'failed'; error: ShownError }
-  | { kind: 'shown'; shown: ShownBackup };
+  | { kind: 'shown'; shown: InspectedFile };
 
-/** Actions of the head that take a while. */
-export type FileAction = 'verify' | 'restore' | 'copyJson';
-
-/** What goes on beside the state. */
-export interface FileNotice {
+/** All that the page of a backup shows, except for its contents. */
+export interface FilePage {
+  name: string;
+  state: FileState;
   /** What happened to the file since it was read. */
   file: 'same' | 'changed' | 'deleted';
-  /** What runs. */
-  busy?: FileAction;
+  /** A slow action is running. */
+  busy?: boolean;
 }
 
 /** Which rows of the contents. */
@@ -60,25 +55,18 @@ export interface ContentsRows {
 /** From the page to the editor. */
 export type FileRequest =
   /** `ready`: the page's script listens now; also after the page was hidden and comes back. */
-  | { type: 'ready' | 'read' | 'cancel' | 'unlock' | 'showLog' | FileAction }
-  /** A text that the backup holds, as a document of its own. */
-  | { type: 'openText'; of: string; as: 'json' | 'compose' }
-  /** An object beside what the cluster has now. */
-  | { type: 'compare'; of: string }
-  | { type: 'rows'; id: number; query: RowsQuery }
-  /** A thing of the contents, as a document of its own. */
-  | { type: 'open'; path: string }
-  /** Asks what else to do with a thing or a folder. */
-  | { type: 'more'; path: string; isFolder: boolean };
+  | { type: 'ready' | 'read' | 'cancel' | 'unlock' | 'showLog' | 'verify' | 'restore' | 'copyJson' }
+  /** `on` is the ID of a definition for the first three, and a path in the contents for the others. */
+  | {
+      type: 'json' | 'compose' | 'compare' | 'open' | 'objectActions' | 'folderActions';
+      on: string;
+    }
+  | { type: 'rows'; id: number; query: RowsQuery };
 
 /** From the editor to the page. */
 export type FileReply =
-  | { type: 'state'; name: string; state: FileState; notice: FileNotice }
-  | { type: 'progress'; progress: ProgressUpdate }
-  | { type: 'notice'; notice: FileNotice }
-  /** How far the reading is that looking inside takes. */
+  | ({ type: 'state' } & FilePage)
   | { type: 'contentsProgress'; progress: ProgressUpdate }
-  | { type: 'rows'; id: number; rows: ContentsRows }
-  | { type: 'rowsFailed'; id: number; error: ShownError }
-  /** The person wants to look inside. */
+  | { type: 'rows'; id: number; rows?: ContentsRows; error?: string }
+  /** Moves the focus to the contents. */
   | { type: 'lookInside' };

@@ -2,13 +2,14 @@ import type { Command } from 'commander';
 import { planRemoval, refuseBlockedRemoval } from '../../core/operations/remove';
 import { findAnyBackup } from '../backups';
 import type { FoundBackup } from '../backups';
-import { backupDetails, backupDocument } from '../backupText';
+import { backupDocument } from '../backupText';
 import type { Cli, WithCli } from '../cli';
 import { refOf } from '../hosted';
 import type { FoundHosted } from '../hosted';
 import { hostedRemoveText } from '../hostedText';
 import { planLinesText } from '../planText';
 import { confirmByTyping, needConfirmation } from '../prompt';
+import { backupSheet } from '../../sheets/backup';
 
 interface Options {
   yes?: boolean;
@@ -67,7 +68,7 @@ export async function deleteFound(
   const vault = await cli.services.openVault(found.vault, context.log);
   const plans = planRemoval([found.backup], await vault.list(cluster), now);
   if (!yes) {
-    out.note(backupDetails(found, now));
+    out.note(out.sheetText(backupSheet(found.backup, { vault: found.vault }), now));
     for (const { items } of plans) if (items.length > 0) out.note(planLinesText(items));
   }
   await remove(id, { plans, vault: found.vault });

@@ -1,7 +1,9 @@
 import { InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
 import { fromErrorInfo, toErrorInfo } from '../../core/errors';
-import type { KeysQuery } from '../../core/ports';
+import type { InspectedFile, KeysQuery } from '../../core/ports';
+import type { Sheet } from '../../core/sheet';
+import { fileSheet } from '../../sheets/backup';
 import { cliErrors } from '../cliErrors';
 import type { WithCli } from '../cli';
 import {
@@ -56,7 +58,8 @@ export function inspectCommand(program: Command, withCli: WithCli): void {
       const whole = { source: sourceDocument(source), ...document };
       if (options.format !== 'json') {
         out.document(whole);
-        if (!out.options.json) out.text(inspected.text);
+        if (vendor?.text) out.text(`${vendor.text}\n\n`);
+        if (!out.options.json) out.sheet(terminalSheet(inspected), cli.services.clock.now());
       } else if (vendor === undefined) {
         out.raw(`${JSON.stringify(whole, null, 2)}\n`);
       } else if (error === undefined) {
@@ -66,6 +69,14 @@ export function inspectCommand(program: Command, withCli: WithCli): void {
       if (error !== undefined) throw fromErrorInfo(error);
     }),
   );
+}
+
+/** The verdict leaves out what the error below it repeats. */
+function terminalSheet(file: InspectedFile): Sheet {
+  const sheet = fileSheet(file);
+  if (!sheet.verdict || sheet.verdict.text !== file.error?.message) return sheet;
+  const { tone, title, facts } = sheet.verdict;
+  return { ...sheet, verdict: { tone, title, facts } };
 }
 
 /** Asked for keys of what has none, the command was wrong. */

@@ -1,8 +1,9 @@
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
+import { backupsTable } from '../../sheets/backup';
 import { listBackups } from '../backups';
 import type { FoundBackup } from '../backups';
-import { backupDocument, backupTable, unreadableDocument } from '../backupText';
+import { backupDocument, unreadableDocument } from '../backupText';
 import { clusterNamed, refuseLeftOut } from '../configuration';
 import { listHosted } from '../hosted';
 import type { HostedList } from '../hosted';
@@ -112,7 +113,8 @@ export function listCommand(program: Command, withCli: WithCli): void {
           const isKnown = failures.length === 0 && configuration.problems.length === 0;
           if (isKnown && !kept && !copiesUnknown) out.note('No backups.');
         } else {
-          out.text(backupTable(found, cli.services.clock.now(), facts));
+          const shown = found.map(({ backup }) => backup);
+          out.sheet({ tables: [backupsTable(shown, cli.services.clock.now(), facts)] });
         }
         for (const list of await platforms) tellHosted(cli, list);
         if (cluster === undefined) refuseLeftOut(out, configuration);
@@ -137,10 +139,9 @@ function tellCopies(
     return;
   }
   if (copies.length > 0) {
-    const paths = pathsOf(copies.map(({ backup }) => backup.path));
-    out.text(
-      `${backupTable(copies, services.clock.now())}\nTo use a copy, write its address:\n${paths}`,
-    );
+    const backups = copies.map(({ backup }) => backup);
+    out.sheet({ tables: [backupsTable(backups, services.clock.now())] });
+    out.text(`\nTo use a copy, write its address:\n${pathsOf(backups.map(({ path }) => path))}`);
   } else if (problems.length === 0) out.note('No copies.');
   if (problems.length > 0)
     out.text(`Copies that can't be read:\n${pathsOf(problems.map(({ path }) => path))}`);

@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
+import { backupSheet } from '../../sheets/backup';
 import { findAnyBackup } from '../backups';
-import { backupDetails, backupDocument } from '../backupText';
-import { policyFactsOf } from '../policyFacts';
+import { backupDocument } from '../backupText';
+import { policyFacts } from '../policyFacts';
 import type { WithCli } from '../cli';
 import { showHosted } from './hosted';
 
@@ -17,11 +18,19 @@ export function showCommand(program: Command, withCli: WithCli): void {
           showHosted(cli, found);
           return;
         }
-        const policy = await policyFactsOf(cli, found);
+        const { vault, backup } = found;
+        // The policy's decision depends on all backups of the cluster.
+        const opened = await cli.services.openVault(vault, cli.context.log);
+        const all = (await opened.list(backup.manifest.cluster)).map((one) => ({
+          vault,
+          backup: one,
+        }));
+        const policy = (await policyFacts(cli, all)).get(backup.manifest.id);
         cli.out.document({ backup: backupDocument(found, policy) });
-        const { kind } = found.backup.manifest.system;
+        const { kind } = backup.manifest.system;
         const system = (await cli.services.systems()).find(({ id }) => id === kind);
-        cli.out.text(backupDetails(found, cli.services.clock.now(), policy, system));
+        const sheet = backupSheet(backup, { vault, policy, system, fullAddresses: true });
+        cli.out.sheet(sheet, cli.services.clock.now());
       }),
     );
 }

@@ -1,6 +1,5 @@
 import type { ContentsReader, PlainBytes, Scratch } from './contents';
-import type { InspectReader, KeysQuery, TextsReader } from './inspect';
-import type { KnownFile, SummaryReader } from './summary';
+import type { Inspector, KeysQuery, KnownFile, TextsReader } from './inspect';
 import type { SnapshotChecker } from './snapshot';
 
 export interface SnapshotFormat {
@@ -16,10 +15,8 @@ export interface SnapshotFormat {
    * believed. Left out where that saves nothing.
    */
   unchangedChecker?: () => SnapshotChecker;
-  /** Sums a backup up; left out where there is no more to say than what the check counts. */
-  summary?(file: KnownFile): Promise<SummaryReader>;
-  /** Reads a backup for `inspect`; left out where there is no more to say than what the check counts. */
-  inspector?(file: KnownFile, keys?: KeysQuery): Promise<InspectReader>;
+  /** Reads a backup for its page and for `inspect`. Without it, they show what the checker counts. */
+  inspector?(file: KnownFile, keys?: KeysQuery): Promise<Inspector>;
   /** It has keys that `inspect` can add up. */
   keyed?: boolean;
   /** Reads texts of its objects, where it has some. */

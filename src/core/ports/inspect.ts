@@ -1,5 +1,17 @@
-import type { SnapshotChecker } from './snapshot';
-import type { ReadBackup } from './summary';
+import type { ErrorInfo } from '../errors';
+import type { Backup, Manifest, Verification } from '../model';
+import type { Sheet } from '../sheet';
+import type { FileKind, SnapshotChecker } from './snapshot';
+
+/** What is known about a backup before it is read. */
+export interface KnownFile {
+  /** What it is by its first bytes. */
+  kind: FileKind;
+  /** Set for a plain file. */
+  path?: string | undefined;
+  /** The sheet is for the page, which does not show the vendor's text. */
+  forPage?: boolean;
+}
 
 /** Keys that are added up by their first parts. */
 export interface KeysQuery {
@@ -9,27 +21,44 @@ export interface KeysQuery {
   filter: string;
 }
 
-/** Checks a backup as every checker does, and says what `inspect` prints of it. */
-export interface InspectReader extends SnapshotChecker {
-  /** After it was read, whole or not. */
-  inspected(read: ReadFile): Inspected;
+/** A checker that also describes the backup. */
+export interface Inspector extends SnapshotChecker {
+  /** Called once the backup was read to its end, or to where it is damaged. */
+  describe(read: ReadBackup): Description;
+}
+
+export interface ReadBackup {
+  /** Set for a backup in a vault. */
+  manifest?: Manifest | undefined;
+  /** Set for a damaged backup. */
+  error?: ErrorInfo | undefined;
+  now: Date;
+}
+
+export interface Description {
+  /** Its rows can have the actions `browse` (a folder), and `json`, `compose` and `compare` (an object). */
+  sheet: Sheet;
+  /** Whether its objects can be listed. */
+  browsable: boolean;
+  /** Why no cluster can be restored from it. Default: only if it is damaged. */
+  notRestorable?: string | undefined;
+  /** Ends the sentence "Anyone who can read this file can read …". */
+  exposes?: string;
+  /** Added to the JSON of `inspect`. Members may be added, never changed. */
+  document?: object;
+  /** Exactly what the product's own tool prints, if enough could be read. With a hint, the page offers to copy the JSON. */
+  vendor?: { text?: string; json?: string; copyHint?: string | undefined };
 }
 
 /** A file that was read to its end, or to where it is damaged. */
-export interface ReadFile extends ReadBackup {
+export interface InspectedFile extends Description {
   path: string;
   /** Bytes as stored. */
   size: number;
-  encryption: { kind: 'none' | 'passphrase' | 'openpgp' };
-}
-
-export interface Inspected {
-  /** For people. */
-  text: string;
-  /** For scripts, besides what is told of every backup. Fields may be added, never changed. */
-  document?: object;
-  /** Set where the product has a tool that prints the same: its JSON to the letter, where enough could be read. */
-  vendor?: { json?: string };
+  backup?: Backup | undefined;
+  encryption: Manifest['encryption'];
+  verification: Verification;
+  error?: ErrorInfo | undefined;
 }
 
 /** Reads the texts that a backup has of its objects. */

@@ -6,13 +6,12 @@ import { editorErrors } from '../editorErrors';
 import type { PickItem } from '../pickRows';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { backupTitle, verificationText } from '../tree/backupItem';
+import { backupRow } from '../tree/backupItem';
 import { healthText } from '../../sheets/cluster';
 import { hostedRow } from '../../sheets/hosted';
 import { rowFacts } from '../../sheets/row';
-import { kindText, timeText } from '../text';
+import { kindText } from '../text';
 import * as vscode from 'vscode';
-import { ageText, bytesText } from '../../text/figures';
 
 /** What a tree hands to a command; from the palette there is nothing. */
 export interface ClusterArgument {
@@ -224,23 +223,8 @@ async function hostedPicks(services: Services, entry: ClusterEntry, fit: HostedF
 
 /** A backup as a line of a quick pick. */
 export function backupPick(backup: Backup): PickItem {
-  const { manifest } = backup;
-  const check = verificationText(backup);
-  const facts = [
-    bytesText(manifest.bytes),
-    manifest.snapshot?.index === undefined ? undefined : `index ${manifest.snapshot.index}`,
-    manifest.mode,
-    manifest.encryption.kind === 'none' ? undefined : 'encrypted',
-    manifest.pin === true ? 'pinned' : undefined,
-    check.bad ? undefined : check.word,
-  ];
-  const title = backupTitle(backup);
-  const time = timeText(manifest.created);
-  const age = ageText(new Date(manifest.created), new Date());
-  return {
-    icon: check.icon,
-    label: title,
-    description: title.endsWith(time) ? age : `${time} · ${age}`,
-    detail: facts.filter((f) => f !== undefined).join(' · '),
-  };
+  const { sheet, label, facts, time } = backupRow(backup, new Date());
+  const { icon, title } = sheet.verdict;
+  const detail = title === 'Verified' ? [...facts, 'verified'] : facts;
+  return { icon, label, description: time ?? '', detail: detail.join(' · ') };
 }

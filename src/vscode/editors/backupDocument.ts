@@ -1,10 +1,9 @@
+import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
-import { defined } from '../../core/defined';
 import type {
   ContentsRows,
-  FileAction,
-  FileNotice,
+  FilePage,
   FileReply,
   FileState,
   RowsQuery,
@@ -13,16 +12,14 @@ import type {
 import type { CallOptions } from '../../app/workers/operationsClient';
 import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
+import { samePath } from '../../core/paths';
 import type { DecryptionSecrets } from '../../core/ports';
-import { commands } from '../../ids';
 import type { Inside } from '../commands/lookInside';
 import { askDecryption, configuredDecryption } from '../decryption';
 import { backupAt, ownerOf } from '../ownerOf';
-import { runCommand } from '../run';
 import type { Services } from '../services';
 import { backupName } from '../tree/backupItem';
 import { showBriefly } from '../progress';
-import { FileWatch } from './fileWatch';
 
 /** Rows that are asked for at first, and each time more are wanted. */
 const FIRST_ROWS = 200;
@@ -33,8 +30,9 @@ const MORE_ROWS = 500;
  * happens to it on the disk, what can be done with it, what is inside.
  */
 export class BackupDocument implements vscode.CustomDocument, Inside {
-  #state: FileState = { kind: 'reading' };
-  #notice: FileNotice = { file: 'same' };
+  #page: Omit<FilePage, 'name'> = { state: { kind: 'reading' }, file: 'same' };
+  /** Of the file when it was read. */
+  #stamp: string | undefined;
   #decryption: DecryptionSecrets | undefined;
   #reading: AbortController | undefined;
   /** The session in which its contents are open, or will be. */
@@ -42,10 +40,10 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
   #opening: AbortController | undefined;
   #finding: AbortController | undefined;
   #isDisposed = false;
-  readonly #watch: FileWatch;
-  readonly #told = new vscode.EventEmitter<FileReply>();
-  /** What its pages are told. */
-  readonly onDidTell = this.#told.event;
+  readonly #watcher: vscode.FileSystemWatcher;
+  readonly #messages = new vscode.EventEmitter<FileReply>();
+  /** Messages for its pages. */
+  readonly onMessage = this.#messages.event;
 
   /** @param assumed id of the format that it is read as where neither its bytes nor its name tell */
   constructor(
@@ -53,9 +51,16 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     private readonly services: Services,
     private readonly assumed: string,
   ) {
-    this.#watch = new FileWatch(uri, (file) => {
-      this.#tell({ file });
-    });
+    // The folder, not the name: a name may contain characters that have a meaning in a pattern.
+    const pattern = new vscode.RelativePattern(vscode.Uri.joinPath(uri, '..'), '*');
+    this.#watcher = vscode.workspace.createFileSystemWatcher(pattern);
+    for (const event of ['onDidChange', 'onDidCreate', 'onDidDelete'] as const) {
+      this.#watcher[event](({ fsPath }) => samePath(fsPath, this.file) && this.#checkFile());
+    }
+  }
+
+  get #source() {
+    return { kind: 'file', path: this.file } as const;
   }
 
   get file(): string {
@@ -74,41 +79,33 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
   }
 
   get shown(): Extract<FileReply, { type: 'state' }> {
-    return { type: 'state', name: this.name, state: this.#state, notice: this.#notice };
+    return { type: 'state', name: this.name, ...this.#page };
   }
 
   /** Reads the file from its beginning; what came before is let go. Never rejects: the state tells. */
   async read(decryption?: DecryptionSecrets): Promise<void> {
-    this.#letGo();
+    this.#release();
     const reading = (this.#reading = new AbortController());
-    this.#set({ kind: 'reading' });
-    this.#tell({ file: 'same' });
+    const show = (state: FileState): void => {
+      if (this.#reading === reading) this.#update({ state });
+    };
+    this.#update({ state: { kind: 'reading' }, file: 'same' });
     let secrets = decryption ?? this.#decryption;
     try {
-      await this.#watch.remember();
+      this.#stamp = await stampOf(this.file);
       const owner = ownerOf(this.services.store, this.file);
       secrets ??= owner && (await configuredDecryption(this.services, owner));
-      const { error, ...opened } = await this.services.client.call(
-        'summary',
-        { path: this.file, assumed: this.assumed, decryption: secrets ?? {} },
-        {
-          signal: reading.signal,
-          progress: (progress) => {
-            if (this.#reading !== reading) return;
-            this.#state = { kind: 'reading', progress };
-            this.#told.fire({ type: 'progress', progress });
-          },
-        },
+      const { error, ...file } = await this.services.client.call(
+        'inspect',
+        { source: this.#source, editorFormat: this.assumed, decryption: secrets ?? {} },
+        { signal: reading.signal, progress: (progress) => show({ kind: 'reading', progress }) },
       );
-      if (this.#reading !== reading) return;
-      this.#decryption = secrets;
-      const shown = { ...opened, ...(error !== undefined && { error: shownError(error) }) };
-      this.#set({ kind: 'shown', shown });
+      if (this.#reading === reading) this.#decryption = secrets;
+      show({ kind: 'shown', shown: { ...file, error: error && shownError(error) } });
     } catch (error) {
-      if (this.#reading === reading) this.#set(this.#failure(error, secrets));
-    } finally {
-      if (this.#reading === reading) this.#reading = undefined;
+      show(this.#failure(error, secrets));
     }
+    if (this.#reading === reading) this.#reading = undefined;
   }
 
   /** Stops what is being read; the page offers to begin again. */
@@ -120,54 +117,42 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
 
   /** Asks for what opens the file until it opens or the person gives up. */
   async unlock(): Promise<void> {
-    while (this.#state.kind === 'locked' && !this.#isDisposed) {
-      const { by, wrong } = this.#state;
+    while (this.#page.state.kind === 'locked' && !this.#isDisposed) {
+      const { by, wrong } = this.#page.state;
       const secrets = await askDecryption(this.services, this.file, by, wrong);
       if (secrets === undefined) return;
       await this.read(secrets);
     }
   }
 
-  verify(): Promise<void> {
-    return this.#act('verify', async () => {
-      const result = await runCommand(this.services, commands.verifyFile, async () =>
-        (await import('../commands/verifyBackup')).verifyFile(
-          this.services,
-          this.file,
-          this.decryption,
-        ),
-      );
-      if (result === undefined || this.#state.kind !== 'shown') return;
-      const { verification } = result;
-      const { shown } = this.#state;
-      if (verification.code !== shown.verification.code) await this.read();
-      else this.#set({ kind: 'shown', shown: { ...shown, verification } });
-    });
+  async verify(): Promise<void> {
+    const { verifyFile } = await import('../commands/verifyBackup');
+    const { verification } = (await verifyFile(this.services, this.file, this.decryption)) ?? {};
+    const { state } = this.#page;
+    if (verification === undefined || state.kind !== 'shown') return;
+    if (verification.code !== state.shown.verification.code) await this.read();
+    else this.#update({ state: { ...state, shown: { ...state.shown, verification } } });
   }
 
-  restore(): Promise<void> {
-    return this.#act('restore', async () => {
-      await runCommand(this.services, commands.restoreFile, async () =>
-        (await import('../commands/restoreBackup')).restoreFile(
-          this.services,
-          this.file,
-          this.decryption,
-        ),
-      );
-    });
+  async restore(): Promise<void> {
+    const { restoreFile } = await import('../commands/restoreBackup');
+    await restoreFile(this.services, this.file, this.decryption);
   }
 
   /** Puts what `consul snapshot inspect -format=json -kvdetails` prints on the clipboard. */
-  copyJson(): Promise<void> {
-    return this.#act('copyJson', async () => {
-      const { client } = this.services;
-      const source = { kind: 'file', path: this.file } as const;
-      const keys = { depth: 2, filter: '' };
-      const request = { source, decryption: this.decryption, keys };
-      const { vendor } = await client.call('inspect', request);
-      await vscode.env.clipboard.writeText(vendor?.json ?? '');
-      showBriefly('check', 'JSON copied');
-    });
+  async copyJson(): Promise<void> {
+    const keys = { depth: 2, filter: '' };
+    const request = { source: this.#source, decryption: this.decryption, keys };
+    const { vendor } = await this.services.client.call('inspect', request);
+    await vscode.env.clipboard.writeText(vendor?.json ?? '');
+    showBriefly('check', 'JSON copied');
+  }
+
+  /** Runs a slow action, unless another one is running. */
+  async runAlone(action: 'verify' | 'restore' | 'copyJson'): Promise<void> {
+    if (this.#page.busy || this.#page.state.kind !== 'shown') return;
+    this.#update({ busy: true });
+    await this[action]().finally(() => this.#update({ busy: false }));
   }
 
   /** A page of a folder, or of what was found in it; a search that still runs ends. */
@@ -181,19 +166,12 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     }
     const { signal } = (this.#finding = new AbortController());
     const query = { text, below: folder, secrets: false, ...page };
-    if (files) {
-      const { found, ...rest } = await this.ask((session) =>
-        client.call('contentsFindInFiles', { session, ...query }, this.#telling(signal)),
-      );
-      return { entries: found, ...rest };
-    }
-    const {
-      found,
-      next,
-      files: bytes,
-    } = await this.ask((session) => client.call('contentsFind', { session, ...query }, { signal }));
-    if (next !== undefined) return { entries: found, next };
-    return { entries: found, ...defined({ files: bytes }) };
+    const operation = files ? 'contentsFindInFiles' : 'contentsFind';
+    const { found: entries, ...rest } = await this.ask((session) =>
+      client.call(operation, { session, ...query }, this.#withProgress(signal)),
+    );
+    // Files are searched only after the last page of the other matches.
+    return files || rest.next === undefined ? { entries, ...rest } : { entries, next: rest.next };
   }
 
   /**
@@ -201,8 +179,8 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
    * meanwhile, as it does when it has rested for a while.
    */
   async ask<T>(question: (session: number) => Promise<T>): Promise<T> {
-    await this.#watch.look();
-    if (this.#notice.file === 'changed') {
+    await this.#checkFile();
+    if (this.#page.file === 'changed') {
       throw coreErrors.unknownBackup({
         message: 'The file has changed since it was read.',
         next: 'Select Read Again.',
@@ -220,19 +198,18 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
 
   dispose(): void {
     this.#isDisposed = true;
-    this.#letGo();
-    this.#watch.dispose();
-    this.#told.dispose();
+    this.#release();
+    this.#watcher.dispose();
+    this.#messages.dispose();
   }
 
   #inside(): Promise<number> {
     if (this.#contents !== undefined) return this.#contents;
     const { signal } = (this.#opening = new AbortController());
-    const source = { kind: 'file', path: this.file } as const;
     const contents = this.services.client.call(
       'contentsOpen',
-      { source, decryption: this.decryption, damaged: true },
-      this.#telling(signal),
+      { source: this.#source, decryption: this.decryption, damaged: true },
+      this.#withProgress(signal),
     );
     this.#contents = contents;
     contents.catch(() => {
@@ -242,24 +219,13 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
   }
 
   /** The pages are told how far it is, as long as it goes on. */
-  #telling(signal: AbortSignal): CallOptions {
+  #withProgress(signal: AbortSignal): CallOptions {
     return {
       signal,
       progress: (progress) => {
-        if (!signal.aborted) this.#told.fire({ type: 'contentsProgress', progress });
+        if (!signal.aborted) this.#messages.fire({ type: 'contentsProgress', progress });
       },
     };
-  }
-
-  /** Runs an action of the head; one at a time. */
-  async #act(busy: FileAction, run: () => Promise<void>): Promise<void> {
-    if (this.#notice.busy !== undefined || this.#state.kind !== 'shown') return;
-    this.#tell({ busy });
-    try {
-      await run();
-    } finally {
-      this.#tell({ busy: undefined });
-    }
   }
 
   #failure(error: unknown, secrets: DecryptionSecrets | undefined): FileState {
@@ -283,19 +249,19 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     return { kind: 'failed', error: shownError(info) };
   }
 
-  #set(state: FileState): void {
-    this.#state = state;
-    if (!this.#isDisposed) this.#told.fire(this.shown);
+  #update(change: Partial<FilePage>): void {
+    this.#page = { ...this.#page, ...change };
+    if (!this.#isDisposed) this.#messages.fire(this.shown);
   }
 
-  #tell(change: { file?: FileNotice['file']; busy?: FileAction | undefined }): void {
-    const { file, busy } = { ...this.#notice, ...change };
-    if (file === this.#notice.file && busy === this.#notice.busy) return;
-    this.#notice = { file, ...defined({ busy }) };
-    if (!this.#isDisposed) this.#told.fire({ type: 'notice', notice: this.#notice });
+  /** Watchers also report changes that were none, and miss those on a share. */
+  async #checkFile(): Promise<void> {
+    const stamp = await stampOf(this.file);
+    const file = stamp === undefined ? 'deleted' : stamp === this.#stamp ? 'same' : 'changed';
+    if (file !== this.#page.file) this.#update({ file });
   }
 
-  #letGo(): void {
+  #release(): void {
     this.cancel();
     this.#reading = undefined;
     const contents = this.#contents;
@@ -308,6 +274,12 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
 }
 
 /** An error without what is only for the log. */
-export function shownError({ code, category, message, next }: ErrorInfo): ShownError {
+function shownError({ code, category, message, next }: ErrorInfo): ShownError {
   return { code, category, message, next };
+}
+
+/** Differs between two versions of a file; undefined if the file is gone. */
+async function stampOf(path: string): Promise<string | undefined> {
+  const info = await stat(path).catch(() => undefined);
+  return info && `${info.size} ${info.mtimeMs}`;
 }

@@ -5,7 +5,6 @@ import { samePath } from '../../core/paths';
 import { commands } from '../../ids';
 import { runCommand } from '../run';
 import type { Services } from '../services';
-import { shownError } from './backupDocument';
 import type { BackupDocument } from './backupDocument';
 
 /** The file whose contents the person wants to see, until its page is there to lead to them. */
@@ -21,10 +20,6 @@ export function showContents(path: string): void {
 /** Loaded when something is done, not before the page is there. */
 const inside = () => import('../commands/lookInside');
 
-type Receivers = {
-  [K in FileRequest['type']]: (request: Extract<FileRequest, { type: K }>) => unknown;
-};
-
 /**
  * Ties a page to its document: what the document tells goes to the page, what the page asks to the document. While the
  * page is hidden it does not run; it asks for everything anew when it comes back.
@@ -34,7 +29,6 @@ export function connectPanel(
   panel: vscode.WebviewPanel,
   services: Services,
 ): vscode.Disposable {
-  const { log } = services;
   const { webview } = panel;
   const post = (reply: FileReply): void => void webview.postMessage(reply);
   let isThere = false;
@@ -43,53 +37,51 @@ export function connectPanel(
     wanted = undefined;
     post({ type: 'lookInside' });
   };
-  const receivers: Receivers = {
+  const openText = async (id: string, as: 'json' | 'compose') =>
+    (await import('../definitionTexts')).openArchived(services, document, id, as);
+  const choose = async (path: string, isFolder: boolean) =>
+    (await inside()).chooseForThing(services, document, { path, isFolder });
+  const run = (command: string, work: () => Promise<unknown>) =>
+    runCommand(services, command, work);
+  const handlers: Record<Exclude<FileRequest['type'], 'rows'>, (on: string) => unknown> = {
     ready: () => {
       isThere = true;
       post(document.shown);
       lead();
     },
     read: () => document.read(),
-    cancel: () => {
-      document.cancel();
-    },
+    cancel: () => document.cancel(),
     unlock: () => document.unlock(),
-    verify: () => document.verify(),
-    restore: () => document.restore(),
-    copyJson: () => document.copyJson(),
-    showLog: () => {
-      log.show(true);
-    },
-    openText: async ({ of, as }) =>
-      (await import('../definitionTexts')).openArchived(services, document, of, as),
-    compare: ({ of }) =>
-      runCommand(services, commands.compareDefinition, async () =>
-        (await import('../commands/compareDefinition')).compareArchived(services, document, of),
+    showLog: () => services.log.show(true),
+    verify: () => run(commands.verifyFile, () => document.runAlone('verify')),
+    restore: () => run(commands.restoreFile, () => document.runAlone('restore')),
+    copyJson: () => document.runAlone('copyJson'),
+    json: (id) => openText(id, 'json'),
+    compose: (id) => openText(id, 'compose'),
+    compare: (id) =>
+      run(commands.compareDefinition, async () =>
+        (await import('../commands/compareDefinition')).compareArchived(services, document, id),
       ),
-    async rows({ id, query }) {
-      try {
-        post({ type: 'rows', id, rows: await document.rows(query) });
-      } catch (error) {
-        post({ type: 'rowsFailed', id, error: shownError(toErrorInfo(error)) });
-      }
-    },
-    open: async ({ path }) => (await inside()).openThing(services, document, path),
-    more: (thing) =>
-      runCommand(services, commands.lookInside, async () =>
-        (await inside()).chooseForThing(services, document, thing),
-      ),
+    open: async (path) => (await inside()).openThing(services, document, path),
+    objectActions: (path) => run(commands.lookInside, () => choose(path, false)),
+    folderActions: (path) => run(commands.lookInside, () => choose(path, true)),
   };
   const receive = async (request: FileRequest): Promise<void> => {
     try {
-      await (receivers[request.type] as ((request: FileRequest) => unknown) | undefined)?.(request);
+      if (request.type !== 'rows') await handlers[request.type]('on' in request ? request.on : '');
+      else post({ type: 'rows', id: request.id, rows: await document.rows(request.query) });
     } catch (error) {
       const { code, message, next } = toErrorInfo(error);
-      log.error(`${document.file}: ${code}: ${message}`);
+      if (request.type === 'rows') {
+        post({ type: 'rows', id: request.id, error: `${message} ${next}` });
+        return;
+      }
+      services.log.error(`${document.file}: ${code}: ${message}`);
       void services.ui.error(`${message} ${next} [${code}]`);
     }
   };
   return vscode.Disposable.from(
-    document.onDidTell(post),
+    document.onMessage(post),
     asked.event(lead),
     panel.onDidChangeViewState(() => {
       isThere &&= panel.visible;

@@ -21,13 +21,13 @@ export interface ContentsNode extends ContentsRow {
   /** Rows below that have come; undefined before they were asked for. */
   rows?: ContentsNode[];
   /** Where the rows that have not come begin. */
-  next?: string;
+  next?: string | undefined;
   /** Bytes of files that are still to be looked into for what is searched. */
-  files?: number;
+  files?: number | undefined;
   /** How many files were not looked into. */
-  left?: FilesLeft;
+  left: FilesLeft;
   /** Why its rows could not be read. */
-  error?: string;
+  error?: string | undefined;
 }
 
 /** A line of the table. */
@@ -35,9 +35,13 @@ export type ContentsLine =
   | { kind: 'node'; node: ContentsNode }
   | { kind: 'more' | 'reading' | 'files' | 'empty' | 'left' | 'error'; node: ContentsNode };
 
+const NONE: FilesLeft = { binary: 0, large: 0 };
+
 /** The contents as far as they were asked for. Knows no page and no editor. */
 export class ContentsTree {
   readonly root: ContentsNode;
+  /** Folders that wait for their rows, by the ID of the request. */
+  readonly requests = new Map<number, ContentsNode>();
 
   /** @param opened paths of folders that are open as soon as they come */
   constructor(
@@ -45,7 +49,7 @@ export class ContentsTree {
     private readonly opened: ReadonlySet<string> = new Set(),
   ) {
     const path = view.folder;
-    this.root = { path, kind: 'folder', parent: undefined, level: 0, isOpen: true };
+    this.root = { path, kind: 'folder', parent: undefined, level: 0, isOpen: true, left: NONE };
   }
 
   /** What to ask for the rows below a folder that are not there yet. */
@@ -60,21 +64,18 @@ export class ContentsTree {
     };
   }
 
-  add(node: ContentsNode, { entries, next, files, left }: ContentsRows): void {
+  add(node: ContentsNode, { entries, next, files, left = NONE }: ContentsRows): void {
     const rows = entries.map((entry) => ({
       ...entry,
       parent: node,
+      left: NONE,
       level: node.level + 1,
       isOpen: entry.kind === 'folder' && this.opened.has(entry.path),
     }));
     node.rows = [...(node.rows ?? []), ...rows];
-    if (next === undefined) delete node.next;
-    else node.next = next;
-    if (files !== undefined) node.files = files;
-    else if (next === undefined) delete node.files;
-    if (left === undefined) return;
-    const { binary, large } = node.left ?? { binary: 0, large: 0 };
-    node.left = { binary: binary + left.binary, large: large + left.large };
+    node.next = next;
+    if (files !== undefined || next === undefined) node.files = files;
+    node.left = { binary: node.left.binary + left.binary, large: node.left.large + left.large };
   }
 
   /** Paths of the folders that are open. */
@@ -103,7 +104,7 @@ export class ContentsTree {
       else if (files !== undefined) lines.push({ kind: 'files', node });
       else if (rows.length === 0) lines.push({ kind: 'empty', node });
       else if (next !== undefined) lines.push({ kind: 'more', node });
-      if (left !== undefined && left.binary + left.large > 0) lines.push({ kind: 'left', node });
+      if (left.binary + left.large > 0) lines.push({ kind: 'left', node });
     };
     below(this.root);
     return lines;

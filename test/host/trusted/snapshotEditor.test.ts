@@ -12,6 +12,7 @@ import { editorUi } from '../../../src/vscode/ui';
 import { activatedServices, answering, until } from '../../support/host/services';
 import { fixture, projectFolder } from '../../support/snapshots/fixtures';
 import { encryptBytes, passphrase } from '../../unit/openpgp/fixtures';
+import { listed } from '../../../src/core/sheet';
 
 const SNAPSHOT = 'consul-1.10-mixed.snap';
 const TOP: RowsQuery = {
@@ -56,7 +57,7 @@ describe('The editor of backups', () => {
   }
 
   const idOf = (document: BackupDocument) =>
-    shown(document).summary.facts.find(({ name }) => name === 'ID')?.value;
+    listed(shown(document).sheet.facts).find(([name]) => name === 'Snapshot')?.[1];
 
   it('opens snapshot files by itself', async () => {
     await vscode.commands.executeCommand('vscode.open', await file(fixture(SNAPSHOT)));
@@ -106,10 +107,13 @@ describe('The editor of backups', () => {
     const bytes = fixture(SNAPSHOT);
     const document = open(await file(bytes.subarray(0, bytes.length - 40)));
     await document.read();
-    const { verification, error, summary } = shown(document);
+    const { verification, error, sheet } = shown(document);
     assert.equal(verification.result, 'damaged');
     assert.ok(error !== undefined && !('detail' in error));
-    assert.ok(summary.tables.length > 0, 'what can still be read is there');
+    assert.ok(
+      listed(sheet.tables).some(({ rows }) => rows.length > 0),
+      'what can still be read is there',
+    );
     assert.equal((await document.rows(TOP)).entries.length, 2, 'also inside');
   });
 
@@ -153,19 +157,19 @@ describe('The editor of backups', () => {
     const uri = await file(fixture(SNAPSHOT));
     const document = open(uri);
     await document.read();
-    assert.equal(document.shown.notice.file, 'same');
+    assert.equal(document.shown.file, 'same');
     // A watch that has just begun may miss a change.
     await until('the change to be noticed', async () => {
       await writeFile(uri.fsPath, fixture('consul-1.8-minimal.snap'));
-      return document.shown.notice.file === 'changed';
+      return document.shown.file === 'changed';
     });
     assert.equal(idOf(document), '2-3272-1795273087137');
     await assert.rejects(document.rows(TOP), /has changed/);
     await document.read();
-    assert.equal(document.shown.notice.file, 'same');
+    assert.equal(document.shown.file, 'same');
     assert.equal(idOf(document), '2-7-1795271154595');
     await rm(uri.fsPath);
-    await until('its end to be noticed', () => document.shown.notice.file === 'deleted');
+    await until('its end to be noticed', () => document.shown.file === 'deleted');
   });
 
   it('tells what a check finds now', async () => {
@@ -181,7 +185,7 @@ describe('The editor of backups', () => {
     await writeFile(uri.fsPath, fixture(SNAPSHOT).subarray(0, 4000));
     await document.verify();
     assert.match(ui.told.at(-1) ?? '', /is damaged/);
-    assert.equal(shown(document).summary.verdict.title, 'Damaged');
+    assert.equal(shown(document).sheet.verdict?.title, 'Damaged');
   });
 
   it('says why a file can’t be read', async () => {

@@ -56,7 +56,7 @@ describe('A sixth system', function () {
     assert.ok(backup !== undefined && backup.file.endsWith('.notes'));
     assert.match(await well('list'), / copy +no +ok +shopping\n/);
     assert.match(await well('show', backup.id), /^Note +2$/m);
-    assert.match(await well('inspect', backup.id), /Kind +Notebook backup\n[^]*Contents +Note 2\n/);
+    assert.match(await well('inspect', backup.id), /^Notebook backup\n[^]*Contents +2 Note\n/);
     await well('verify', backup.id);
 
     await writeFile(book, 'nothing\n');

@@ -123,9 +123,9 @@ line'`,
       assert.equal(code, 0, err);
       assert.match(
         out,
-        /shop_web +shop +replicated 2 +nginx:1 +volume data → \/data; 8080 → 80\/tcp/,
+        /shop_web; stack shop +nginx:1 +2 replicas +volume data → \/data; port 8080 → 80\/tcp/,
       );
-      assert.match(out, /data +node1 +2 +3\.\d+ kB/);
+      assert.match(out, /data; on node1.* +2 +3\.\d+ kB/);
     }
     const whole = await place.run(['inspect', './x.swarm.tar', '--format', 'json']);
     const document = JSON.parse(whole.out) as {
@@ -144,7 +144,7 @@ line'`,
     const cut = await place.run(['inspect', './cut.swarm.tar']);
     assert.equal(cut.code, 3);
     assert.match(cut.err, /snapshot\.truncated/);
-    assert.match(cut.out, /DAMAGED/);
+    assert.match(cut.out, /^Damaged$/m);
     assert.match(cut.out, /shop_web/);
     assert.equal((await place.run(['verify', './cut.swarm.tar'])).code, 3);
     assert.equal((await place.run(['inspect', './x.swarm.tar', '--kvdetails'])).code, 2);

@@ -7,7 +7,7 @@ import type { Operations } from '../../../src/app/operations';
 import { vaultOptions } from '../../../src/app/vaultOptions';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import type { Verification } from '../../../src/core/model';
-import type { ArchiveFindings } from '../../../src/systems/swarm/summary';
+import type { ArchiveFindings } from '../../../src/systems/swarm/sheet';
 import type { RunContext } from '../../../src/core/ports';
 import { CREATED, smallCluster, swarmArchive } from '../../support/snapshots/swarm';
 import { membersOf } from '../../support/snapshots/swarmDamage';

@@ -202,7 +202,7 @@ describe('backups of UCP and MKE, opened', function () {
     assert.equal(opened.manifest.label, 'nightly');
     const { out } = await new Workplace(place.folder).run(['inspect', path]);
     assert.match(out, /Product +Docker UCP 3\.2\.5\n/);
-    assert.match(out, /From node +manager1\n/);
+    assert.match(out, /Made on manager +manager1\n/);
     assert.match(out, /Label +nightly\n/);
     // One that belongs to another file says nothing of this one.
     await writeFile(beside, JSON.stringify({ ...told, file: 'b.ucp.tar' }));
@@ -237,12 +237,12 @@ describe('backups of UCP and MKE, opened', function () {
         );
         assert.equal(code, 0, `${name}: ${err}`);
         for (const shown of [
-          /Product +unknown: not in the archive\n/,
+          /Product +Unknown: not in the archive\n/,
           /Contents +12 volumes, \d+ files, /,
-          /Rule +met \(UCP 3\.2 and later, MKE\): it contains the server's key, \d+ files and folders$/m,
+          /UCP 3\.2 and later, and for MKE[^]*server key.* Holds +there\n.*folders +Holds +\d+$/m,
           /^ucp-controller-server-certs +3 +1\.\d+ kB$/m,
-          /cert\.pem +OU=ucp, CN=ucp\.example\.org +ucp\.example\.org, manager1, 10\.0\.0\.1.* 2044-01-01 00:00:00Z in \d+ years$/m,
-          /auth-api.* 2025-05-01 00:00:00Z EXPIRED \d+ (months|years) ago$/m,
+          /^OU=ucp, CN=ucp\.example\.org;.*cert\.pem +ucp\.example\.org; manager1; 10\.0\.0\.1.* Valid for \d+ years; 2044-01-01 00:00:00 UTC$/m,
+          /auth-api.* Expired \d+ (months|years) ago; 2025-05-01 00:00:00 UTC$/m,
         ]) {
           assert.match(out, shown, name);
         }
@@ -270,10 +270,10 @@ describe('backups of UCP and MKE, opened', function () {
       await write('not.ucp.tar', await tarWith([{ name: 'etc/hosts', content: 'x' }]));
       await write('text.ucp.tar', Buffer.from('not a tar at all\n'.repeat(99)));
       const cases: [string, string[], number, string, RegExp][] = [
-        ['cut short', ['./cut.tar'], 3, 'snapshot.truncated', /DAMAGED: only what could be/],
-        ['unsound', ['./few.tar'], 3, 'snapshot.ucpUnsound', /NOT MET[^]*NOT USABLE/],
-        ['another tar', ['./not.ucp.tar'], 3, 'snapshot.notUcp', /DAMAGED/],
-        ['no tar', ['./text.ucp.tar'], 3, 'snapshot.notUcp', /DAMAGED/],
+        ['cut short', ['./cut.tar'], 3, 'snapshot.truncated', /Incomplete\n +What can still/],
+        ['unsound', ['./few.tar'], 3, 'snapshot.ucpUnsound', /Fails[^]*not usable/],
+        ['another tar', ['./not.ucp.tar'], 3, 'snapshot.notUcp', /Not a backup of UCP/],
+        ['no tar', ['./text.ucp.tar'], 3, 'snapshot.notUcp', /Not a backup of UCP/],
         ['keys', ['./plain.tar', '--kvdetails'], 2, 'cli.usage', /^$/],
         [
           'a wrong passphrase',

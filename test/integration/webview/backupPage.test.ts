@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createSummaries } from '../../../src/app/summaries';
+import { inspections } from '../../../src/app/inspections';
 import type { FileRequest, FileState, RowsQuery } from '../../../src/app/messages/fileMessages';
 import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { ScreenPage } from '../../support/screenPage';
 import { smallCluster, swarmArchive } from '../../support/snapshots/swarm';
 import { coreContext } from '../../unit/core/fakes';
+import { backup } from '../../unit/cli/fakes';
 
 const REASON = 'It went on changing while it was read.';
 
@@ -29,11 +30,15 @@ describe('The page of a backup, in a browser', function () {
       },
     });
     await writeFile(path, bytes);
-    const request = { path, assumed: 'consul', decryption: {} };
-    const shown = await createSummaries().summary(request, coreContext());
+    const request = {
+      source: { kind: 'file', path },
+      editorFormat: 'consul',
+      decryption: {},
+    } as const;
+    const shown = await inspections.inspect(request, coreContext());
     await folder.remove();
     state = { kind: 'shown', shown };
-    await page.reply({ type: 'state', name: 'a.swarm.tar', state, notice: { file: 'same' } });
+    await page.reply({ type: 'state', name: 'a.swarm.tar', state, file: 'same' });
   });
   after(() => page.close());
 
@@ -75,16 +80,18 @@ describe('The page of a backup, in a browser', function () {
     await grid.getByRole('row', { name: /^web/ }).waitFor();
     await page.page.keyboard.press('ArrowDown');
     await page.page.keyboard.press('Enter');
-    assert.deepEqual((await page.sent()).at(-1), { type: 'open', path: 'service/web' });
+    assert.deepEqual((await page.sent()).at(-1), { type: 'open', on: 'service/web' });
     await grid.getByRole('button', { name: 'Show more' }).click();
-    assert.equal((await asked({ from: 'volume/' })).query.folder, '');
+    const more = await asked({ from: 'volume/' });
+    assert.equal(more.query.folder, '');
+    await page.reply({ type: 'rows', id: more.id, rows: { entries: [] } });
+    assert.match(await grid.locator('tr:focus').innerText(), /web/, 'the focus stays in the tree');
   });
 
   it('finds the files of a volume, and says why they can’t be read', async () => {
     await page.page.getByRole('button', { name: 'Find the files of data' }).click();
     const { id } = await asked({ folder: 'volume/node1/data/' });
-    const error = { code: 'x', category: 'failed', message: 'No room.', next: 'Make some.' };
-    await page.reply({ type: 'rowsFailed', id, error });
+    await page.reply({ type: 'rows', id, error: 'No room. Make some.' });
     await page.page.getByRole('treegrid').getByText('No room. Make some.').waitFor();
     await page.page.getByRole('searchbox', { name: 'Find in the contents' }).fill('a.txt');
     await asked({ folder: 'volume/node1/data/', text: 'a.txt' });
@@ -128,13 +135,16 @@ describe('The page of a backup, in a browser', function () {
       assert.equal(await sorted().getAttribute('aria-sort'), told);
       assert.match(await sorted().innerText(), /Changed/);
     }
+    await grid.getByRole('button', { name: 'Size' }).click();
+    assert.equal(await sorted().getAttribute('aria-sort'), 'descending');
+    await grid.getByRole('button', { name: 'Name' }).click();
+    assert.equal(await sorted().getAttribute('aria-sort'), 'ascending');
   });
 
   it('reads a large file again only when one wants to look inside', async () => {
     const before = (await page.sent()).length;
     const large = { ...state, shown: { ...state.shown, size: 5e9 } };
-    const notice = { file: 'same' };
-    await page.reply({ type: 'state', name: 'large.swarm.tar', state: large, notice });
+    await page.reply({ type: 'state', name: 'large.swarm.tar', state: large, file: 'same' });
     assert.equal((await page.sent()).length, before);
     await page.page.getByRole('button', { name: 'Read 5.00 GB to List the Contents' }).click();
     assert.equal((await page.sent()).at(-1)?.type, 'rows');
@@ -152,11 +162,24 @@ describe('The page of a backup, in a browser', function () {
       { at: 's3://one?region=x', made, verified: 'readBack' as const },
       { at: 's3://two', made, unreadable },
     ];
-    const shown = { ...state.shown, copies };
+    const shown = { ...state.shown, backup: backup({ copies }) };
     const reply = { type: 'state', name: 'a.swarm.tar', state: { ...state, shown } } as const;
-    await page.reply({ ...reply, notice: { file: 'same' } });
+    await page.reply({ ...reply, file: 'same' });
     const details = await page.page.getByRole('region', { name: 'Details' }).innerText();
-    assert.match(details, /s3:\/\/one\s+verified while copying, by reading it back/);
-    assert.match(details, /s3:\/\/two\s+NOT READABLE since [^\n]*: Access Denied\./);
+    assert.match(details, /s3:\/\/one\s+made .*, verified while copying, by reading it back/);
+    assert.match(details, /s3:\/\/two\s+made .*, NOT READABLE since [^\n]*: Access Denied\./);
+  });
+
+  it('offers the next step while it reads, is locked, or has changed on disk', async () => {
+    const progress = { phase: 'Reading', done: 1, total: 4, unit: 'bytes' };
+    for (const [change, name, type] of [
+      [{ state: { kind: 'reading', progress } }, 'Cancel', 'cancel'],
+      [{ state: { kind: 'locked', by: 'passphrase', wrong: true } }, 'Enter Passphrase…', 'unlock'],
+      [{ state, file: 'changed' }, 'Read Again', 'read'],
+    ] as const) {
+      await page.reply({ type: 'state', name: 'a.swarm.tar', file: 'same', ...change });
+      await page.page.getByRole('button', { name }).click();
+      assert.equal((await page.sent()).at(-1)?.type, type);
+    }
   });
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { backupDetails } from '../../../src/cli/backupText';
+import { renderSheet } from '../../../src/cli/renderSheet';
+import { backupSheet } from '../../../src/sheets/backup';
 import type { Manifest } from '../../../src/core/model';
 import { systemById } from '../../../src/systems/registry';
 import { manifest } from './fakes';
@@ -9,12 +10,8 @@ describe('what is told of a rehearsal', () => {
   const told = (kind: string, changes: Partial<Manifest>) => {
     const own = manifest({ system: { kind }, ...changes });
     const backup = { manifest: own, path: '/vault/file', state: 'present' } as const;
-    const details = backupDetails(
-      { backup, vault: '/vault' },
-      new Date(at),
-      undefined,
-      systemById(kind),
-    );
+    const sheet = backupSheet(backup, { system: systemById(kind) });
+    const details = renderSheet(sheet, { width: Infinity, now: new Date(at) });
     return /^Rehearsal +(.*)$/m.exec(details)?.[1];
   };
 
@@ -33,7 +30,7 @@ describe('what is told of a rehearsal', () => {
     const drill = { at, by: '1', result: 'ok', seconds: 4.2 } as const;
     const restored = { volume: 2, service: 1 };
     const whole = told('swarm', { drill: { ...drill, restored } });
-    assert.match(whole ?? '', /^ok, .*, restored in 4\.2 s: volume 2, service 1$/);
+    assert.match(whole ?? '', /^2026.*; ok, restored in 4\.2 s: volume 2, service 1$/);
     assert.match(told('swarm', { drill }) ?? '', /restored in 4\.2 s$/);
   });
 

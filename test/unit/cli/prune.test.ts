@@ -247,7 +247,7 @@ describe('what the policy says of a backup', () => {
   it('is told of one backup, and in the document', async () => {
     const { out } = await run(['show', 'b.snap'], held);
     assert.match(out, /Verification +OVERDUE/);
-    assert.match(out, /Policy +keep: .*pinned/);
+    assert.match(out, /Kept +.*pinned/);
     const document = await run(['show', 'c.snap', '--json'], held);
     const { backup: shown } = JSON.parse(document.out) as {
       backup: { policy: { keep: boolean; checkOverdue: boolean } };

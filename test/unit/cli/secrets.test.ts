@@ -152,7 +152,15 @@ describe('Secrets on the command line', () => {
 });
 
 describe('What opens a backup', () => {
-  const inspected = { document: {}, text: '', vendor: { json: '{}' } };
+  const inspected = {
+    sheet: { title: '' },
+    browsable: false,
+    path: 'a.snap',
+    size: 1,
+    encryption: { kind: 'none' },
+    verification: { at: '2026-01-01T00:00:00Z', by: '1', result: 'ok' },
+    vendor: { json: '{}' },
+  } as const;
   const world = (changes: World = {}): World => ({
     config: {
       clusters: [

@@ -48,8 +48,8 @@ describe('backups that can’t be read', () => {
       { at: 's3://c', made },
     ];
     const { out } = await run(['show', 'eaya38'], { backups: [backup({ copies })] });
-    assert.match(out, /s3:\/\/a, made .*, verified while copying, by checksum/);
-    assert.match(out, /s3:\/\/b, made .*, NOT READABLE since .*: Access Denied\./);
-    assert.match(out, /s3:\/\/c, made .*, never verified/);
+    assert.match(out, /s3:\/\/a; made .*, verified while copying, by checksum/);
+    assert.match(out, /s3:\/\/b; made .*, NOT READABLE since .*: Access Denied\./);
+    assert.match(out, /s3:\/\/c; made .*, never verified/);
   });
 });

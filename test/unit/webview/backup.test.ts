@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import type { SummaryCell } from '../../../src/core/ports';
+import { sortRows } from '../../../src/core/sheet';
+import type { Cell } from '../../../src/core/sheet';
 import { ContentsTree } from '../../../src/webview/backup/contentsTree';
-import { ordered, pressed } from '../../../src/webview/backup/table';
 
 const folder = (path: string) => ({ path, kind: 'folder', things: 2, size: 10 });
 const thing = (path: string) => ({ path, kind: 'key', size: 5 });
@@ -75,7 +75,7 @@ describe('The contents on the page of a backup', () => {
 });
 
 describe('Tables on the page of a backup', () => {
-  const text = (cell: SummaryCell | undefined) => (typeof cell === 'string' ? cell : '');
+  const text = (cell: Cell | undefined) => (typeof cell === 'string' ? cell : '');
   const rows = [
     { cells: ['b', 2, { text: 'soon', value: '2026-01' }] },
     { cells: ['a', 2, { text: 'late', value: '2028-01' }] },
@@ -84,18 +84,11 @@ describe('Tables on the page of a backup', () => {
 
   it('order by a column, equal rows by their first cell', () => {
     const names = (by: number, descending: boolean) =>
-      ordered(rows, { by, descending }).reduce((all, { cells }) => `${all}${text(cells[0])}`, '');
+      sortRows(rows, by, descending).reduce((all, { cells }) => `${all}${text(cells[0])}`, '');
     assert.equal(names(1, true), 'abc');
     assert.equal(names(1, false), 'cab');
     assert.equal(names(0, true), 'cba');
     assert.equal(names(2, false), 'cba', 'by what a cell means, not by its words');
     assert.equal(rows[0]?.cells[0], 'b', 'the rows given stay as they are');
-  });
-
-  it('turn around on a second press, and begin a new column where one looks first', () => {
-    const sort = { by: 1, descending: true };
-    assert.deepEqual(pressed(sort, 1, true), { by: 1, descending: false });
-    assert.deepEqual(pressed(sort, 0, false), { by: 0, descending: false });
-    assert.deepEqual(pressed({ by: 0, descending: false }, 2, true), { by: 2, descending: true });
   });
 });

@@ -94,8 +94,7 @@ export const consulFormat: SnapshotFormat = {
   id: 'consul',
   title: 'Consul snapshot',
   checker: () => new RaftChecker(),
-  summary: async (file) => (await import('../summary')).openSummary(file),
-  inspector: async (file, keys) => (await import('../inspector')).openInspector(file, keys),
+  inspector: async (file, keys) => (await import('../sheet')).openInspector(file, keys),
   keyed: true,
   reader: async (scratch) => new (await import('../contents/reader')).ConsulContentsReader(scratch),
 };

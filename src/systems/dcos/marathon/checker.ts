@@ -185,7 +185,7 @@ export const marathonFormat: SnapshotFormat = {
   id: 'marathon',
   title: 'Marathon export',
   checker: () => new MarathonChecker(),
-  inspector: async () => new (await import('./inspector')).MarathonInspector(),
-  texts: async () => new (await import('./inspector')).MarathonTexts(),
+  inspector: async () => (await import('./sheet')).openInspector(),
+  texts: async () => new (await import('./sheet')).MarathonTexts(),
   reader: async (scratch) => new (await import('./contentsReader')).MarathonContentsReader(scratch),
 };

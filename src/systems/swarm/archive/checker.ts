@@ -270,8 +270,7 @@ export const swarmFormat: SnapshotFormat = {
   borrows: true,
   checker: () => new SwarmChecker(),
   unchangedChecker: () => new SwarmChecker({}, 'believed'),
-  summary: async () => new (await import('../summary')).SwarmSummaryReader(),
-  inspector: async () => new (await import('../inspector')).SwarmInspector(),
+  inspector: async () => (await import('../sheet')).openInspector(),
   texts: async () => new (await import('./texts')).SwarmTexts(),
   reader: async (scratch, plain) =>
     new (await import('../contents/reader')).SwarmContentsReader(scratch, plain),

@@ -121,8 +121,7 @@ export const ucpFormat: SnapshotFormat = {
   title: 'UCP or MKE backup',
   borrows: true,
   checker: () => new UcpChecker(),
-  summary: async () => new (await import('../summary')).UcpSummaryReader(),
-  inspector: async () => new (await import('../inspector')).UcpInspector(),
+  inspector: async () => (await import('../sheet')).openInspector(),
   reader: async (scratch, plain) =>
     new (await import('./contentsReader')).UcpContentsReader(scratch, plain),
 };

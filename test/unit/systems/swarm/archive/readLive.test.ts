@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
 import { createSwarmArchive } from '../../../../../src/systems/swarm/archive/archiveWriter';
-import { SwarmSummaryReader } from '../../../../../src/systems/swarm/summary';
+import { openInspector } from '../../../../../src/systems/swarm/sheet';
 import { manifestOf, tarWith } from '../../../../support/snapshots/swarm';
+import { listed } from '../../../../../src/core/sheet';
 
 describe('a consistent swarm archive with a volume that was read live', () => {
   it('is complete, and its page names the volume and the reason', async () => {
@@ -16,12 +17,14 @@ describe('a consistent swarm archive with a volume that was read live', () => {
     writer.readLive('volumes/node1/data', 'Container web started meanwhile.');
     await writer.finish(new Date(0));
 
-    const reader = new SwarmSummaryReader();
+    const reader = openInspector();
     await reader.push(await all);
     await reader.finish();
-    const { verdict, notices } = reader.sumUp({} as Parameters<typeof reader.sumUp>[0]);
-    assert.equal(verdict.tone, 'good');
-    const told = notices.flatMap(({ groups }) => groups).flatMap(({ lines }) => lines);
+    const { sheet } = reader.describe({ now: new Date() });
+    assert.equal(sheet.verdict?.tone, 'good');
+    const told = listed(sheet.notices)
+      .flatMap(({ groups }) => listed(groups))
+      .flatMap(({ lines }) => lines);
     assert.ok(told.includes('volume data on node1: Container web started meanwhile.'), told.join());
   });
 });

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
 import { createSwarmArchive } from '../../../../../src/systems/swarm/archive/archiveWriter';
-import { SwarmSummaryReader } from '../../../../../src/systems/swarm/summary';
+import { openInspector } from '../../../../../src/systems/swarm/sheet';
 import { manifestOf } from '../../../../support/snapshots/swarm';
 import { file } from '../../../../support/swarm/containers';
+import { listed } from '../../../../../src/core/sheet';
 
 describe('The page of a swarm backup', () => {
   it('names dumps, and files that may contain passwords', async () => {
@@ -23,17 +24,19 @@ describe('The page of a swarm backup', () => {
     }
     await writer.finish(new Date(0));
 
-    const reader = new SwarmSummaryReader();
+    const reader = openInspector();
     await reader.push(await all);
     await reader.finish();
-    const { exposes, tables, notices } = reader.sumUp({} as Parameters<typeof reader.sumUp>[0]);
+    const { exposes, sheet } = reader.describe({ now: new Date() });
     assert.match(exposes ?? '', /\/srv\/shop\/app\.ini on node1\. They may contain passwords\.$/);
-    const [first] = tables.filter(({ id }) => id === 'volumes');
+    const [first] = listed(sheet.tables).filter(({ id }) => id === 'volumes');
     const titles = first?.rows.map(({ cells: [cell] }) =>
       typeof cell === 'object' ? cell.text : cell,
     );
     assert.deepEqual(titles, ['dump/db/orders', 'dump/db/users']);
-    const told = notices.flatMap(({ groups }) => groups).flatMap(({ lines }) => lines);
+    const told = listed(sheet.notices)
+      .flatMap(({ groups }) => listed(groups))
+      .flatMap(({ lines }) => lines);
     assert.deepEqual(told, ['dump db/users: The dump command of db failed.']);
   });
 });

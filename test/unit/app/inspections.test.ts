@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createSummaries } from '../../../src/app/summaries';
-import type { OpenedBackup } from '../../../src/app/summaries';
-import type { SummaryCell, SummaryTable } from '../../../src/core/ports';
+import { inspections } from '../../../src/app/inspections';
+import { listed } from '../../../src/core/sheet';
+import type { Cell, Table } from '../../../src/core/sheet';
+import { fileSheet } from '../../../src/sheets/backup';
 import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { metaFor, metaJson } from '../../support/snapshots/archives';
 import { fixture } from '../../support/snapshots/fixtures';
@@ -16,53 +17,58 @@ import { coreContext } from '../core/fakes';
 
 const MIXED = 'consul-1.10-mixed.snap';
 
-describe('The summary of a backup', () => {
+async function inspect(path: string, editorFormat: string) {
+  const source = { kind: 'file', path } as const;
+  const request = { source, editorFormat, decryption: { passphrase } };
+  const file = await inspections.inspect(request, coreContext());
+  const { verdict, ...sheet } = fileSheet(file);
+  assert.ok(verdict);
+  return { ...file, sheet: { ...sheet, verdict } };
+}
+type OpenedBackup = Awaited<ReturnType<typeof inspect>>;
+
+describe('The sheet of a backup', () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   before(async () => {
-    folder = await temporaryFolder('summary');
+    folder = await temporaryFolder('sheet');
   });
   after(() => folder.remove());
 
   const open = async (name: string, bytes: Uint8Array, assumed = 'consul') => {
     const path = join(folder.path, name);
     await writeFile(path, bytes);
-    return createSummaries().summary({ path, assumed, decryption: { passphrase } }, coreContext());
+    return inspect(path, assumed);
   };
-  const verdict = ({ summary }: OpenedBackup) => [summary.verdict.tone, summary.verdict.title];
-  const table = ({ summary }: OpenedBackup, id: string): SummaryTable => {
-    const found = summary.tables.find((one) => one.id === id);
+  const verdict = ({ sheet }: OpenedBackup) => [sheet.verdict.tone, sheet.verdict.title];
+  const table = ({ sheet }: OpenedBackup, id: string): Table => {
+    const found = listed(sheet.tables).find((one) => one.id === id);
     assert.ok(found, `no table ${id}`);
     return found;
   };
-  const text = (cell: SummaryCell | undefined) =>
+  const text = (cell: Cell | undefined) =>
     typeof cell === 'object' ? [cell.text, ...(cell.lines ?? [])].join('\n') : String(cell);
-  const told = ({ summary }: OpenedBackup) => JSON.stringify(summary.notices);
+  const told = ({ sheet }: OpenedBackup) => JSON.stringify(sheet.notices);
 
   describe('of Consul', () => {
     it('tells what was checked, and adds its records up', async () => {
       const opened = await open('a.snap', fixture(MIXED));
       assert.deepEqual(verdict(opened), ['good', 'Verified']);
-      const { summary } = opened;
-      assert.match(summary.verdict.text, /every checksum matches, and all \d+ records were/);
-      assert.equal(summary.unfit, undefined);
-      assert.ok(summary.opens && summary.figures.some(([, what]) => what === 'keys'));
+      const { sheet } = opened;
+      assert.match(sheet.verdict.text ?? '', /every checksum matches, and all \d+ records were/);
+      assert.equal(opened.notRestorable, undefined);
+      assert.ok(opened.browsable && listed(sheet.figures).some(([, what]) => what === 'keys'));
       assert.deepEqual(table(opened, 'types').rows[0]?.cells, ['Register', 33, 24_900]);
-      assert.ok(summary.facts.some(({ value }) => value === '2-3272-1795273087137'));
-      assert.equal(summary.title, 'Consul snapshot');
+      assert.ok(listed(sheet.facts).some(([, value]) => value === '2-3272-1795273087137'));
+      assert.equal(sheet.title, 'Consul snapshot');
     });
 
     it('names the cluster that it is of, where its manifest does', async () => {
       const vault = join(repositoryRoot, 'test/support/stored/version1/vault/prod');
       const path = join(vault, 'latest.snap');
-      const decryption = { passphrase };
-      const summaries = createSummaries();
-      const opened = await summaries.summary(
-        { path, assumed: 'consul', decryption },
-        coreContext(),
-      );
-      assert.equal(opened.summary.title, 'Consul snapshot of prod');
+      const opened = await inspect(path, 'consul');
+      assert.equal(opened.sheet.title, 'Consul snapshot of prod');
       assert.ok(
-        opened.summary.facts.some(({ name, value }) => name === 'Cluster' && value === 'prod'),
+        listed(opened.sheet.facts).some(([name, value]) => name === 'Cluster' && value === 'prod'),
       );
     });
 
@@ -70,8 +76,11 @@ describe('The summary of a backup', () => {
       const cut = await open('cut.snap', fixture(MIXED).subarray(0, 4000));
       assert.equal(cut.error?.code, 'snapshot.truncated');
       assert.deepEqual(verdict(cut), ['bad', 'Damaged']);
-      assert.match(cut.summary.verdict.readable ?? '', /records of \d+ types, and the identity/);
-      assert.match(cut.summary.unfit ?? '', /intact/);
+      assert.match(
+        JSON.stringify(cut.sheet.verdict.facts),
+        /records of \d+ types, and the identity/,
+      );
+      assert.match(cut.notRestorable ?? '', /intact/);
       assert.ok(table(cut, 'types').rows.length > 0);
     });
 
@@ -82,7 +91,7 @@ describe('The summary of a backup', () => {
       ] as const) {
         const opened = await open(name, bytes);
         assert.deepEqual(verdict(opened), ['bad', 'Not recognised']);
-        assert.ok(!opened.summary.opens && opened.summary.verdict.next !== undefined);
+        assert.ok(!opened.browsable && opened.sheet.verdict.next !== undefined);
       }
     });
 
@@ -92,8 +101,8 @@ describe('The summary of a backup', () => {
       await writeFile(join(folder.path, 'raft', 'meta.json'), metaJson(metaFor(state)));
       const opened = await open('raft/state.bin', state);
       assert.deepEqual(verdict(opened), ['good', 'Verified']);
-      assert.match(opened.summary.verdict.text, /meta\.json/);
-      assert.ok(opened.summary.unfit !== undefined && !opened.summary.opens);
+      assert.match(opened.sheet.verdict.text ?? '', /meta\.json/);
+      assert.ok(opened.notRestorable !== undefined && !opened.browsable);
       assert.ok(table(opened, 'keys').rows.length > 0);
     });
   });
@@ -111,10 +120,10 @@ describe('The summary of a backup', () => {
     it('tells stacks, services and volumes with what can be done with each', async () => {
       const opened = await open('a.swarm.tar', await swarmArchive(await smallCluster()));
       assert.deepEqual(verdict(opened), ['good', 'Verified']);
-      assert.equal(opened.summary.title, 'Docker Swarm backup of production');
+      assert.equal(opened.sheet.title, 'Docker Swarm backup of production');
       const [shop] = table(opened, 'stacks').rows;
       assert.deepEqual(shop?.cells, ['shop', 1, 1, 'Yes']);
-      assert.equal(shop.actions?.[0]?.does, 'compose');
+      assert.equal(listed(shop.actions)[0]?.id, 'compose');
       const [web] = table(opened, 'services').rows;
       assert.deepEqual(web?.cells.map(text), [
         'shop_web\nstack shop',
@@ -123,7 +132,7 @@ describe('The summary of a backup', () => {
         '\nvolume data → /data\nport 8080 → 80/tcp\nnetworks: net1\nsecrets: key\nconfigs: site',
       ]);
       const [data] = table(opened, 'volumes').rows;
-      assert.deepEqual(data?.actions?.[0]?.on, 'volume/node1/data/');
+      assert.deepEqual(listed(data?.actions)[0]?.on, 'volume/node1/data/');
     });
 
     it('stores and shows no password of a share', async () => {
@@ -141,8 +150,8 @@ describe('The summary of a backup', () => {
     it('calls one incomplete that lacks what was asked for, and says once why', async () => {
       const opened = await lacking('notKept');
       assert.deepEqual(verdict(opened), ['warning', 'Incomplete']);
-      assert.match(opened.summary.verdict.text, /^Missing: volume orders on n2\. /);
-      assert.equal(opened.summary.unfit, undefined);
+      assert.match(opened.sheet.verdict.text ?? '', /^Missing: volume orders on n2\. /);
+      assert.equal(opened.notRestorable, undefined);
       assert.equal(told(opened).split('orders').length - 1, 1);
       assert.match(told(opened), /Could not be read.*Secrets have no payload\./);
       // What could not have been asked for, or was not wanted, is no reason.
@@ -156,11 +165,11 @@ describe('The summary of a backup', () => {
     it('holds the vendor’s rule, volumes, and certificates with their end', async () => {
       // Encrypted, and under a name that does not tell.
       const opened = await open('backup.tar', await encryptBytes(await ucpArchive()), 'ucp');
-      const names = opened.summary.facts.map(({ name }) => name);
+      const names = listed(opened.sheet.facts).map(([name]) => name);
       assert.ok(names.includes('Restore rehearsed'));
       assert.deepEqual(verdict(opened), ['good', 'Verified']);
       assert.equal(opened.encryption.kind, 'passphrase');
-      const results = table(opened, 'rule').rows.map(({ cells }) => text(cells[1]));
+      const results = table(opened, 'conditions').rows.map(({ cells }) => text(cells[1]));
       assert.deepEqual(results, ['Holds', 'Holds']);
       assert.equal(table(opened, 'volumes').rows.length, 12);
       const ends = table(opened, 'certificates').rows.map(({ cells }) => text(cells[2]));
@@ -170,13 +179,13 @@ describe('The summary of a backup', () => {
     it('never calls one verified that is not sound or not whole', async () => {
       const few = await open('few.ucp.tar', await tarWith(ucpMembers().slice(0, 9)));
       assert.deepEqual(verdict(few), ['bad', 'Complete, but not usable']);
-      assert.match(text(table(few, 'rule').rows[0]?.cells[2]), /missing or empty/);
+      assert.match(text(table(few, 'conditions').rows[0]?.cells[2]), /missing or empty/);
       const bytes = await ucpArchive();
       const cut = await open('cut.ucp.tar', bytes.subarray(0, Math.floor(bytes.length * 0.7)));
       assert.deepEqual(verdict(cut), ['bad', 'Incomplete']);
-      assert.match(cut.summary.verdict.readable ?? '', /\d+ of \d+ volumes complete/);
+      assert.match(JSON.stringify(cut.sheet.verdict.facts), /\d+ of \d+ volumes complete/);
       // What did not come is not known to be missing.
-      assert.match(JSON.stringify(table(cut, 'rule')), /not in the readable part/);
+      assert.match(JSON.stringify(table(cut, 'conditions')), /not in the readable part/);
       const other = await tarWith([{ name: 'etc/hosts', content: 'x' }]);
       const none = await open('x.tar', other, 'ucp');
       assert.deepEqual(verdict(none), ['bad', 'Not a backup of UCP or MKE']);
@@ -185,9 +194,9 @@ describe('The summary of a backup', () => {
 
   it('is that of what the bytes are, whatever the file is taken for', async () => {
     const consul = await open('other.tar', fixture(MIXED), 'ucp');
-    assert.equal(consul.summary.title, 'Consul snapshot');
+    assert.equal(consul.sheet.title, 'Consul snapshot');
     const swarm = await open('x.tar', await swarmArchive(await smallCluster()), 'ucp');
     assert.deepEqual(verdict(swarm), ['good', 'Verified']);
-    assert.match(swarm.summary.title, /Swarm/);
+    assert.match(swarm.sheet.title, /Swarm/);
   });
 });

@@ -1,0 +1,254 @@
+import { placeText } from '../core/copyAddress';
+import { copyState } from '../core/copyText';
+import { lacksText, readLiveText } from '../core/model';
+import type { Backup, Differences, Manifest } from '../core/model';
+import type { InspectedFile, SystemDefinition } from '../core/ports';
+import { knownFacts, listed } from '../core/sheet';
+import type { Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
+import { ageText, counted, countText } from '../text/figures';
+import { encryptionText, holdsText, timeText } from '../text/terminal';
+
+/** What the policy of its cluster has decided about a backup. Part of `--json`. */
+export interface PolicyFacts {
+  keep: boolean;
+  holds: readonly string[];
+  why: string;
+  checkOverdue: boolean;
+}
+
+/** What is known about a backup besides its manifest, and how to show it. */
+export interface BackupContext {
+  /** Formats an ISO time within a sentence. Default: UTC. */
+  time?: (iso: string) => string;
+  /** Shows the addresses of copies with their options. */
+  fullAddresses?: boolean;
+  vault?: string;
+  system?: SystemDefinition | undefined;
+  policy?: Partial<PolicyFacts> | undefined;
+  /** Since the previous backup. */
+  changes?: Differences | undefined;
+}
+
+/** `cell` is the short form for the table of backups. */
+const STATES = {
+  missing: { tone: 'bad', icon: 'error', title: 'File missing', cell: 'FILE MISSING' },
+  damaged: { tone: 'bad', icon: 'error', title: 'Damaged', cell: 'DAMAGED' },
+  incomplete: { tone: 'warning', icon: 'warning', title: 'Incomplete', cell: 'INCOMPLETE' },
+  unverified: { tone: 'info', icon: 'circle-outline', title: 'Not verified', cell: 'never' },
+  stored: { tone: 'good', icon: 'pass', title: 'Stored bytes verified', cell: 'checksum only' },
+  verified: { tone: 'good', icon: 'pass', title: 'Verified', cell: 'ok' },
+} as const;
+
+/** The worst state that applies. */
+export function backupState({ state, manifest }: Backup): keyof typeof STATES {
+  const { verification, incomplete } = manifest;
+  if (state === 'missing') return 'missing';
+  if (verification?.result === 'damaged') return 'damaged';
+  if (incomplete !== undefined) return 'incomplete';
+  return verification === undefined ? 'unverified' : (verification.of ?? 'verified');
+}
+
+/** The label, else the origin, else the time: a schedule makes many backups that differ in nothing else. */
+export function nameOfBackup({ label, origin, file, created }: Manifest, time = timeText): string {
+  if (label !== undefined) return label;
+  if (origin.kind === 'safety') return 'Before a restore';
+  return origin.kind === 'adopted' ? file : time(created);
+}
+
+/** A backup in a vault, as its manifest describes it. */
+export function backupSheet(
+  backup: Backup,
+  context: BackupContext = {},
+): Sheet & { verdict: Notice & { icon: string } } {
+  const { verification, incomplete, readLive, notes = [], counts = {} } = backup.manifest;
+  const { tone, icon, title } = STATES[backupState(backup)];
+  const text = listed([verification?.message, incomplete && lacksText(incomplete)]).join(' ');
+  const remarks = listed([readLive && readLiveText(readLive), ...notes]);
+  return {
+    title: nameOfBackup(backup.manifest, context.time),
+    verdict: { tone, icon, title, text, code: verification?.code },
+    facts: backupFacts(backup, context),
+    notices: remarks.map((remark) => ({ tone: 'info', badge: 'Note', title: remark })),
+    sections: [
+      storageSection(backup, context),
+      { id: 'counts', title: 'Contents', facts: Object.entries(counts) },
+    ],
+  };
+}
+
+/** Shown in the tooltip, on the page, and by `show` and `inspect`; with `row` also in the tree and in picks. */
+function backupFacts(backup: Backup, context: BackupContext): List<Fact> {
+  const { time = timeText, policy = {}, changes } = context;
+  const { manifest } = backup;
+  const { origin, verification, snapshot = {} } = manifest;
+  const state = backupState(backup);
+  const doubt = (state === 'unverified' || state === 'stored') && STATES[state].title.toLowerCase();
+  const makers = {
+    manual: 'hand',
+    schedule: origin.schedule === undefined ? 'a schedule' : `schedule ${origin.schedule}`,
+    safety: 'a restore, as a safety backup',
+    adopted: 'import of a file',
+  };
+  const read = verification?.of === 'stored' ? 'checksum ok (contents not read)' : 'ok';
+  const result = verification?.result === 'damaged' ? 'DAMAGED' : read;
+  return [
+    ['ID', manifest.id, { as: 'code' }],
+    ['Cluster', manifest.cluster],
+    ['Cluster type', listed([manifest.system.kind, manifest.system.version]).join(' ')],
+    ['Label', manifest.label],
+    verification === undefined
+      ? ['Verified', 'never', { row: doubt }]
+      : ['Verified', verification.at, { as: 'time', detail: result, row: doubt }],
+    ['Verification', policy.checkOverdue && 'OVERDUE', { row: 'verification overdue' }],
+    ['Pinned', manifest.pin && 'yes', { row: 'pinned' }],
+    ['Made by', makers[origin.kind], { row: origin.kind === 'schedule' }],
+    policy.keep
+      ? ['Kept', policy.why]
+      : ['To be deleted', policy.why, { row: 'will be deleted at the next prune' }],
+    ['Created', manifest.created, { as: 'time', row: true }],
+    changes && ['Since previous backup', changesText(changes), { row: changeSigns(changes) }],
+    ['Size', manifest.bytes, { as: 'bytes', row: true }],
+    ['Raft index', snapshot.index, { row: holdsText(snapshot.index, {}) }],
+    ['Raft term', snapshot.term],
+    ['Snapshot', snapshot.id, { as: 'code' }],
+    ['Unpacked', snapshot.size, { as: 'bytes' }],
+    ['Mode', manifest.mode, { row: true }],
+    encryptionFact(manifest.encryption),
+    rehearsalFact(manifest, context),
+    ['Restored', manifest.restored, { as: 'time' }],
+    ['File', backup.path, { as: 'code' }],
+    ...(manifest.copies ?? []).map((copy): Fact => {
+      const address = context.fullAddresses ? copy.at : placeText(copy.at);
+      return ['Copy', address, { detail: `made ${time(copy.made)}, ${copyState(copy, time)}` }];
+    }),
+  ];
+}
+
+/** The facts that are too long for a tooltip. */
+function storageSection({ manifest }: Backup, { vault }: BackupContext): Section {
+  const { finished, sha256, incomplete = [], readLive = [] } = manifest;
+  const facts: Fact[] = [
+    ['Vault', vault, { as: 'code' }],
+    ['Finished', finished, { as: 'time' }],
+    ['SHA-256', sha256.stored, { as: 'code' }],
+    ['SHA-256 of content', sha256.content !== sha256.stored && sha256.content, { as: 'code' }],
+    ...incomplete.map((id): Fact => ['INCOMPLETE', `without ${id}`]),
+    ...readLive.map((id): Fact => ['Read live', id]),
+  ];
+  return { id: 'storage', title: 'Storage', facts };
+}
+
+/** A file that was just read. What it contains takes precedence over what its manifest says. */
+export function fileSheet(file: InspectedFile, context: BackupContext = {}): Sheet {
+  const { sheet, backup, verification, error } = file;
+  const by = `by version ${verification.by}`;
+  const facts: Fact[] = [
+    ...knownFacts(sheet.facts),
+    ['Size', file.size, { as: 'bytes' }],
+    encryptionFact(file.encryption, file.exposes),
+    ['Verified', !error && verification.at, { as: 'time', detail: by }],
+    ['File', file.path, { as: 'code' }],
+  ];
+  const names = new Set(facts.map(([name]) => name));
+  const stored = listed(backup && backupFacts(backup, context));
+  return {
+    ...sheet,
+    facts: [...facts, ...stored.filter(([name]) => !names.has(name))],
+    sections: [backup && storageSection(backup, context)],
+    tables: listed(sheet.tables).filter(({ rows }) => rows.length > 0),
+  };
+}
+
+/** The table of `list`. @param policies by the ID of the backup */
+export function backupsTable(
+  backups: readonly Backup[],
+  now: Date,
+  policies: ReadonlyMap<string, PolicyFacts> = new Map(),
+): Table {
+  const showsKept = policies.size > 0 || backups.some(({ manifest }) => manifest.pin);
+  const rows = backups.map((backup) => {
+    const { manifest } = backup;
+    const policy = policies.get(manifest.id);
+    const state = backupState(backup);
+    const verified = listed([
+      state === 'incomplete' && !manifest.verification && STATES.unverified.cell,
+      STATES[state].cell,
+      policy?.checkOverdue && STATES[state].tone !== 'bad' && 'overdue',
+    ]);
+    const keptBy = policy && (policy.keep ? policy.holds.join(', ') : 'nothing');
+    const cells = listed([
+      manifest.id,
+      manifest.cluster,
+      timeText(manifest.created),
+      ageText(manifest.created, now),
+      manifest.bytes,
+      manifest.snapshot?.index ?? '-',
+      manifest.mode ?? '-',
+      encryptionText(manifest.encryption),
+      verified.join(', '),
+      showsKept && (keptBy ?? (manifest.pin ? 'pin' : '-')),
+      manifest.label ?? (manifest.origin.kind === 'manual' ? '' : `(${manifest.origin.kind})`),
+    ]);
+    return { cells };
+  });
+  const titled = (titles: List<string>) => listed(titles).map((title) => ({ title }));
+  const columns: Table['columns'] = [
+    ...titled(['ID', 'Cluster', 'Created', 'Age']),
+    { title: 'Size', figures: 'bytes' },
+    { title: 'Index', figures: 'count' },
+    ...titled(['Mode', 'Encrypted', 'Verified', showsKept && 'Kept by', 'Label']),
+  ];
+  return { id: 'backups', title: '', noun: ['backup', 'backups'], columns, rows };
+}
+
+function encryptionFact(
+  { kind, keyIds = [] }: Manifest['encryption'],
+  exposes = 'the secrets in it.',
+): Fact {
+  const risk = `Anyone who can read this file can read ${exposes}`;
+  if (kind === 'none') return ['Encryption', 'Not encrypted', { detail: risk }];
+  const keys = keyIds.length === 0 ? 'OpenPGP keys' : counted(keyIds.length, 'OpenPGP key');
+  const secret = kind === 'passphrase' ? 'a passphrase (OpenPGP)' : keys;
+  return ['Encryption', `With ${secret}`, { detail: keyIds.join(', '), row: 'encrypted' }];
+}
+
+/** The result of the last rehearsal; for a cluster type without rehearsals, what was verified instead. */
+function rehearsalFact(manifest: Manifest, { system, time = timeText }: BackupContext): Fact {
+  const { drill, verification, counts, sha256 } = manifest;
+  if (drill !== undefined) {
+    const { seconds, message = '', code = '' } = drill;
+    const took = seconds === undefined ? 'ok' : `ok, restored in ${seconds} s`;
+    const passed = listed([took, holdsText(undefined, drill.restored)]).join(': ');
+    const detail = drill.result === 'ok' ? passed : `FAILED: ${message} [${code}]`;
+    return ['Rehearsal', drill.at, { as: 'time', detail }];
+  }
+  if (!system?.unrehearsed || system.capabilities.exports || verification?.result === 'damaged') {
+    return ['Rehearsal', undefined];
+  }
+  let instead = 'To check this backup, run "cluster-backup verify".';
+  if (verification?.of === 'stored') {
+    instead = 'Only the checksum of the stored file was verified, not its contents.';
+  } else if (verification !== undefined) {
+    const objects = holdsText(undefined, counts);
+    const sums = sha256.content && 'and the checksums match';
+    const read = listed([time(verification.at), objects && `(${objects})`, sums]).join(' ');
+    instead = `The backup was verified instead: all data was read at ${read}.`;
+  }
+  return ['Rehearsal', `not available for ${system.title}. ${instead} ${system.unrehearsed}`];
+}
+
+const SIGNS = { added: '+', removed: '−', changed: '~' };
+const kindsOf = (changes: Differences) =>
+  (['added', 'removed', 'changed'] as const).filter((kind) => changes[kind] > 0);
+
+/** `12 added, 3 removed`. */
+export function changesText(changes: Differences): string {
+  const parts = kindsOf(changes).map((kind) => `${countText(changes[kind])} ${kind}`);
+  return parts.join(', ') || 'unchanged';
+}
+
+/** `+12 −3`. */
+export function changeSigns(changes: Differences): string {
+  const parts = kindsOf(changes).map((kind) => SIGNS[kind] + countText(changes[kind]));
+  return parts.join(' ') || 'unchanged';
+}

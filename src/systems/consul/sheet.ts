@@ -1,0 +1,175 @@
+import type { ErrorInfo } from '../../core/errors';
+import type {
+  Description,
+  FileKind,
+  Inspector,
+  KeysQuery,
+  KnownFile,
+  ReadBackup,
+  RecordStat,
+  SnapshotReport,
+} from '../../core/ports';
+import type { Notice, Row, Sheet, Table } from '../../core/sheet';
+import { counted, countText } from '../../text/figures';
+import { damaged, figure, listNotice, sizeTable, tableOf, verified } from '../shared/sheetParts';
+import { toInspectJson, toInspectPretty } from './snapshot/inspectOutput';
+import { KeyStats } from './snapshot/keyStats';
+import type { KeyRows } from './snapshot/keyStats';
+import { snapshotRemarks } from './snapshot/report';
+import { isStateBin, openRecords } from './snapshot/stateBin';
+
+const COPY_HINT = 'The output of “consul snapshot inspect -format=json -kvdetails”';
+
+/** @param query how to add up the keys. The page of a bare state.bin always does, because it can't be browsed. */
+export async function openInspector(file: KnownFile, query?: KeysQuery): Promise<Inspector> {
+  const wanted = file.forPage && isStateBin(file) ? { depth: 2, filter: '' } : query;
+  const stats = wanted && new KeyStats(wanted);
+  const records = await openRecords(file, stats?.add.bind(stats));
+  const describe = (read: ReadBackup): Description => {
+    const found = { report: records.partial(), meta: records.meta, keys: stats?.result() };
+    const { report, meta, keys } = found;
+    const isSnapshot = file.kind.id === 'consul';
+    const isOther = file.kind.id in OTHERS;
+    const copyHint = isOther ? undefined : COPY_HINT;
+    return {
+      sheet: sheetOf(report, file, read, keys),
+      browsable: isSnapshot,
+      notRestorable: isSnapshot ? undefined : 'Only an intact Consul snapshot can be restored.',
+      exposes: isOther ? 'what is not encrypted in it.' : 'the keys and the ACL tokens in it.',
+      document: keys ? { keys: keysDocument(keys) } : {},
+      // A file may be so damaged that not even its meta.json can be read.
+      vendor: meta ? { text: toInspectPretty(found), json: toInspectJson(found), copyHint } : {},
+    };
+  };
+  return Object.assign(records, { describe });
+}
+
+function keysDocument({ rows, totalRows, totalCount, totalSum }: KeyRows): object {
+  const shown = rows.map(({ name, count, sum }) => ({ name, count, sum }));
+  return { rows: shown, totalRows, totalCount, totalSum };
+}
+
+function sheetOf(report: SnapshotReport, file: KnownFile, read: ReadBackup, keys?: KeyRows): Sheet {
+  const { identity, counts } = report;
+  const { datacenter } = report.facts;
+  const title = file.kind.title.replace(/^./, (first) => first.toUpperCase());
+  const remarks = snapshotRemarks(report).map((one) => ({ title: one.title, lines: [one.detail] }));
+  return {
+    title: read.manifest ? `${title} of ${read.manifest.cluster}` : title,
+    verdict: verdictOn(report, file.kind, read.error),
+    notices: [listNotice('warning', 'Notes on this snapshot', remarks)],
+    figures: [
+      figure(counts['KVS'], 'key'),
+      figure(counts['Service'], 'service instance'),
+      figure(counts['Node'], 'node'),
+      figure(counts['Check'], 'health check'),
+      figure(counts['Session'], 'session'),
+      figure(counts['ACLToken'], 'ACL token'),
+    ],
+    facts: [
+      ['Created', identity.time, { as: 'time' }],
+      ['Snapshot', identity.id, { as: 'code' }],
+      ['Raft index', identity.index],
+      ['Raft term', identity.term],
+      ['Format version', identity.formatVersion],
+      ['Datacenter', typeof datacenter === 'string' && datacenter],
+      ['Unpacked', identity.size, { as: 'bytes' }],
+    ],
+    tables: [...(file.forPage ? sizeTables(report.stats, keys?.rows) : []), serversTable(report)],
+  };
+}
+
+/** What was recognised and is not ours to read, or was not recognised. */
+interface Other {
+  what: string;
+  next: string;
+}
+
+const VAULT: Other = {
+  what: 'This is data of HashiCorp Vault or OpenBao with integrated storage. It has the same layout as a Consul snapshot, but its records are encrypted by Vault.',
+  next: 'Inspect it with “vault operator raft snapshot inspect” and restore it with “vault operator raft snapshot restore” (OpenBao: “bao operator raft snapshot …”).',
+};
+const NOMAD: Other = {
+  what: 'This is data of HashiCorp Nomad. It has the same layout as a Consul snapshot, but contains records of Nomad.',
+  next: 'Inspect it with “nomad operator snapshot inspect” and restore it with “nomad operator snapshot restore”.',
+};
+const FOREIGN: readonly string[] = ['vault', 'vaultState', 'nomad', 'nomadState', 'openpgp'];
+
+const OTHERS: Readonly<Record<string, Other>> = {
+  vault: VAULT,
+  vaultState: VAULT,
+  nomad: NOMAD,
+  nomadState: NOMAD,
+  openpgp: {
+    what: 'The encrypted file contains another OpenPGP message.',
+    next: 'Decrypt it with gpg, then open the result.',
+  },
+  raft: {
+    what: 'The file has the layout of a Raft snapshot, but its records don’t show which product wrote it.',
+    next: 'If it should be a Consul snapshot, it is damaged: get the file again, or use an older one that passes verification.',
+  },
+  gzip: {
+    what: 'The file is compressed with gzip, but contains no snapshot.',
+    next: 'If a snapshot was compressed a second time, decompress it once (gunzip) and open the result. Otherwise, if it should be a Consul snapshot, it is damaged: get the file again, or use an older one that passes verification.',
+  },
+  tar: {
+    what: 'The file is a plain tar archive. Snapshots are compressed with gzip.',
+    next: 'If a snapshot was decompressed by hand, use the original file.',
+  },
+  unknown: {
+    what: 'The format of this file is unknown; it does not begin like a snapshot.',
+    next: 'Find out which product wrote it, and use that product’s own tool. If it should be a Consul snapshot, get the file again.',
+  },
+};
+
+function verdictOn(
+  report: SnapshotReport,
+  { id, title }: FileKind,
+  error: ErrorInfo | undefined,
+): Notice {
+  const other = OTHERS[id];
+  if (other !== undefined) {
+    const { what: text, next } = other;
+    return FOREIGN.includes(id)
+      ? { tone: 'info', title, text, next, code: error?.code }
+      : { tone: 'bad', title: 'Not recognised', text, next, code: error?.code };
+  }
+  if (error !== undefined) return damaged(error, readableOf(report));
+  const records = recordsOf(report);
+  const decoded = records === 1 ? 'its one record was' : `all ${countText(records)} records were`;
+  const checked =
+    id === 'consul' ? 'The archive is intact: every checksum matches' : 'It matches its meta.json';
+  return verified(`${checked}, and ${decoded} decoded.`);
+}
+
+function recordsOf({ stats }: SnapshotReport): number {
+  return stats.reduce((sum, { count }) => sum + count, 0);
+}
+
+/** How far the reading of a damaged one got. */
+function readableOf(report: SnapshotReport): string {
+  const records = recordsOf(report);
+  const isNamed = report.identity.id !== undefined;
+  if (records === 0) return isNamed ? 'its identity, but no record.' : 'nothing.';
+  const read = `${counted(records, 'record')} of ${counted(report.stats.length, 'type')}`;
+  return `${read}${isNamed ? ', and the identity' : ', but not the identity'}. What is shown was read before the damage.`;
+}
+
+/** The tables that a terminal shows in the vendor's own format. */
+function sizeTables(types: readonly RecordStat[], prefixes: readonly RecordStat[] = []): Table[] {
+  const row = ({ name, count, sum }: RecordStat) => ({ cells: [name, count, sum] });
+  const byType = sizeTable('type', ['Record type', 'Count'], types.map(row));
+  const byPrefix = sizeTable('key', ['Prefix', 'Keys'], prefixes.map(row));
+  return [
+    { ...byType, title: 'Record types', sortBy: 2 },
+    { ...byPrefix, title: 'Keys by prefix', noun: ['prefix', 'prefixes'], sortBy: 2 },
+  ];
+}
+
+function serversTable({ servers }: SnapshotReport): Table {
+  const rows = servers.map(({ id, address, voter }): Row => ({
+    cells: [{ text: address, as: 'code' }, { text: id, as: 'code' }, voter ? 'Voter' : 'Non-voter'],
+  }));
+  const title = 'Servers in its configuration';
+  return { ...tableOf('server', ['Address', 'Node ID', 'Suffrage'], rows), title };
+}

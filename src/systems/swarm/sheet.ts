@@ -1,0 +1,297 @@
+import { pathName } from '../../core/contents/pathName';
+import { defined } from '../../core/defined';
+import { lacksText } from '../../core/model';
+import type { Description, Inspector, ReadBackup, SnapshotReport } from '../../core/ports';
+import { listed } from '../../core/sheet';
+import type { Action, Cell, Fact, Notice, Row, Sheet, Table } from '../../core/sheet';
+import { counted } from '../../text/figures';
+import {
+  browseAction,
+  damaged,
+  figure,
+  listNotice,
+  sizeTable,
+  tableOf,
+  verified,
+} from '../shared/sheetParts';
+import { SwarmChecker } from './archive/checker';
+import { listDefinitions } from './archive/definitionFacts';
+import type { ListedDefinition, ServiceFacts } from './archive/definitionFacts';
+import type { ContentSummary, Definition, SwarmManifest, SwarmSummary } from './archive/layout';
+import { projectFilesText } from './containers/mountedFiles';
+
+/** A volume, a dump, an image or the Raft folder, as an archive contains it. */
+export interface ArchiveContent extends Omit<ContentSummary, 'sha256'> {
+  /** `volume/<node>/<name>`; absent for all others. */
+  id?: string;
+  /** Empty for dumps and images. */
+  node: string;
+  /** Of others than volumes: `raft`, `dump/shop_db/dump`, `image/web:1`. */
+  name: string;
+  driver?: string;
+  stack?: string;
+  services: string[];
+  /** Services that were held at zero while it was read. */
+  stopped?: string[];
+  /** False where the archive ends or breaks before its end. */
+  whole: boolean;
+}
+
+/** What a reading of an archive found. */
+export interface ArchiveFindings {
+  /** Absent where a damaged archive did not yield it. */
+  manifest?: SwarmManifest;
+  summary?: SwarmSummary;
+  definitions: ListedDefinition[];
+  /** Stacks that are also there as Compose files. */
+  stacks: string[];
+  contents: ArchiveContent[];
+}
+
+export function openInspector(): Inspector {
+  const stored: Definition[] = [];
+  const stacks: string[] = [];
+  const checker = new SwarmChecker({
+    definition: (definition) => void stored.push(definition),
+    stack: (name) => void stacks.push(name),
+  });
+  const describe = (read: ReadBackup): Description => {
+    const { manifest, summary } = checker;
+    const definitions = listDefinitions(stored);
+    const contents = namedContents(checker);
+    const found = { ...defined({ manifest, summary }), definitions, stacks, contents };
+    // Passwords may be in files that do not look like secrets.
+    const files = projectFilesText(definitions);
+    return {
+      sheet: sheetOf(found, checker.partial(), read),
+      browsable: manifest !== undefined,
+      exposes: `the volumes and configs in it.${files ? ` ${files} They may contain passwords.` : ''}`,
+      document: { product: { id: 'swarm', title: 'Swarm backup' }, ...found },
+    };
+  };
+  return Object.assign(checker, { describe });
+}
+
+function namedContents({ manifest, contents }: SwarmChecker): ArchiveContent[] {
+  const { volumes = [], dumps = [], images = [], raft } = manifest ?? {};
+  const names = new Map<string, Partial<ArchiveContent>>();
+  for (const { folder, name } of images) names.set(folder, { node: '', name: `image/${name}` });
+  for (const { folder, id, service } of dumps) {
+    names.set(folder, { node: '', name: id, services: [service] });
+  }
+  for (const { folder, id, node, name, driver, stack, services, stopped } of volumes) {
+    names.set(folder, defined({ id, node, name, driver, services, stack, stopped }));
+  }
+  const raftState = { node: raft?.node ?? '', name: 'raft', services: [] };
+  return contents.map((content) => ({ ...content, ...raftState, ...names.get(content.folder) }));
+}
+
+function sheetOf(found: ArchiveFindings, report: SnapshotReport, { error }: ReadBackup): Sheet {
+  const { manifest, definitions, contents } = found;
+  const files = report.counts['File'] ?? 0;
+  const { refused } = report.facts;
+  const count = (kind: string) =>
+    figure(definitions.filter((one) => one.kind === kind).length, kind);
+  const stacks = stacksTable(found);
+  const others = tableOf('definition', ['Name', 'Kind', 'Details'], definitions.flatMap(otherRow));
+  return {
+    title: `Docker Swarm backup${manifest ? ` of ${manifest.cluster}` : ''}`,
+    verdict: verdictOn(found, files, error),
+    notices: [
+      notesOf(found),
+      Array.isArray(refused) && listNotice('warning', 'Will not be restored', [{ lines: refused }]),
+    ],
+    figures: [
+      figure(stacks.rows.length, 'stack'),
+      ...['service', 'container'].map(count),
+      figure(contents.filter(({ id }) => id).length, 'volume'),
+      figure(files, 'file'),
+      ...['network', 'config', 'secret', 'node'].map(count),
+    ],
+    facts: manifest && factsOf(manifest, found.summary?.readLive?.length),
+    tables: [
+      stacks,
+      tableOf('service', ['Service', 'Image', 'Runs', 'Uses'], definitions.flatMap(serviceRow)),
+      tableOf(
+        'container',
+        ['Container', 'Image', 'State', 'Uses'],
+        definitions.flatMap(containerRow),
+      ),
+      sizeTable('volume', ['Volume', 'Files'], contents.map(volumeRow)),
+      { ...others, title: 'Other definitions', sortBy: 1 },
+    ],
+  };
+}
+
+const MODES: Readonly<Record<string, string>> = {
+  live: 'Live: services kept running',
+  consistent: 'Consistent: nothing wrote to the volumes while they were read',
+  cold: 'Cold: the engine was stopped',
+};
+
+/** @param live how many volumes were read while something may have written to them */
+function factsOf(manifest: SwarmManifest, live: number | undefined): Fact[] {
+  const { created, cluster, engine, swarm, mode, parts, only, raft } = manifest;
+  const size = swarm && `${counted(swarm.nodes, 'node')}, ${counted(swarm.managers, 'manager')}`;
+  const locked = raft?.autolock ? 'Autolock is on: the unlock key is needed to read it' : undefined;
+  return [
+    ['Created', created, { as: 'time' }],
+    ['Cluster', cluster],
+    ['Mode', MODES[mode] ?? mode, live ? { detail: `Not so for ${counted(live, 'volume')}` } : {}],
+    ['Parts', parts.map((part) => (part === 'raft' ? 'Raft state' : part)).join(', ')],
+    ['Only', only?.map(({ kind, name }) => `${kind} ${name}`).join(', ')],
+    ['Engine', `${engine.name}, ${engine.version}`, { detail: `API ${engine.apiVersion}` }],
+    swarm ? ['Swarm', swarm.id, { as: 'code', detail: size }] : ['Swarm', 'The engine was in none'],
+    ['Autolock', swarm?.autolock && 'on'],
+    ['Raft state', raft && `of ${raft.node}, ${raft.taken}`, { detail: locked }],
+  ];
+}
+
+function verdictOn(found: ArchiveFindings, files: number, error: ReadBackup['error']): Notice {
+  const { manifest, definitions, contents } = found;
+  if (error !== undefined) {
+    if (manifest === undefined) {
+      return damaged(error, 'nothing.', 'Not a swarm backup, or damaged at the beginning');
+    }
+    const whole = contents.filter((content) => content.whole).length;
+    const volumes = manifest.volumes.length;
+    const read = ['what it says of itself', counted(definitions.length, 'definition')];
+    if (volumes > 0) read.push(`${whole} of ${counted(volumes, 'volume')} whole`);
+    return damaged(error, `${read.join(', ')}.`);
+  }
+  const sound = `every checksum matches, over ${counted(files, 'file')} of its volumes and every definition.`;
+  const lacking = leftOf(found).filter(({ reason }) => reason === 'notKept');
+  if (lacking.length === 0) return verified(`The archive is intact and ${sound}`);
+  const text = `${lacksText(lacking.map(({ name }) => name))} Its content is intact: ${sound}`;
+  return { tone: 'warning', title: 'Incomplete', text };
+}
+
+/** What belongs to the cluster and is not in the archive. */
+function leftOf({ manifest, summary }: ArchiveFindings) {
+  const cutShort = named(manifest, summary?.incomplete);
+  const left = (manifest?.left ?? []).map((one) => ({ ...one, name: nameOf(one.kind, one) }));
+  return [...cutShort.map((one) => ({ ...one, reason: 'notKept' })), ...left];
+}
+
+/** Messages about folders of the archive, with the name of the volume or dump in each. */
+function named(manifest?: SwarmManifest, messages: { folder: string; message: string }[] = []) {
+  const names = new Map(manifest?.volumes.map((one) => [one.folder, nameOf('volume', one)]));
+  for (const one of manifest?.dumps ?? []) names.set(one.folder, `dump ${one.service}/${one.name}`);
+  return messages.map(({ folder, message }) => ({ name: names.get(folder) ?? folder, message }));
+}
+
+function nameOf(kind: string, { name, node }: { name: string; node?: string | undefined }): string {
+  return `${kind} ${name}${node ? ` on ${node}` : ''}`;
+}
+
+function notesOf(found: ArchiveFindings): Notice | undefined {
+  const { manifest, summary } = found;
+  const left = leftOf(found);
+  const line = ({ name, message }: { name: string; message: string }) => `${name}: ${message}`;
+  const because = (reason: string) => left.filter((one) => one.reason === reason).map(line);
+  const live = named(manifest, summary?.readLive).map(line);
+  // What was left out is in a group of its own.
+  const lines = (manifest?.notes ?? []).filter((note) => !note.startsWith('Left out: '));
+  const tone = left.some(({ reason }) => reason !== 'notChosen') ? 'warning' : 'info';
+  return listNotice(tone, left.length === 0 ? 'Notes' : 'What is not in this backup', [
+    { title: 'Could not be read', lines: because('notKept') },
+    { title: 'Not reached', lines: because('notReached') },
+    { title: 'Left out by choice', lines: because('notChosen') },
+    { title: 'Read while containers were running', lines: live },
+    left.length + live.length === 0 ? { lines } : { title: 'Remarks', lines },
+  ]);
+}
+
+function stacksTable({ definitions, stacks, manifest }: ArchiveFindings): Table {
+  const members = new Map<string, { services: Set<string>; others: number }>();
+  for (const { stack, kind, id, container } of definitions) {
+    if (stack === undefined) continue;
+    const own = members.get(stack) ?? { services: new Set<string>(), others: 0 };
+    if (kind === 'service' || kind === 'container') own.services.add(container?.service ?? id);
+    else own.others++;
+    members.set(stack, own);
+  }
+  const withFile = new Set(stacks);
+  const rows = [...members].map(([name, { services, others }]): Row => {
+    const cells = [name, services.size, others];
+    const title = `Open stack ${name} as Compose`;
+    const open = { id: 'compose', on: name, icon: 'file-code', title };
+    if (withFile.has(name)) return { cells: [...cells, 'Yes'], actions: [open] };
+    const why =
+      manifest?.notes.find((note) => note.startsWith(`Stack ${name} has no Compose file`)) ??
+      'There is none in this backup. Its definitions are complete.';
+    return { cells: [...cells, why] };
+  });
+  const count = (title: string) => ({ title, figures: 'count' as const });
+  const columns = ['Stack', count('Services'), count('Other objects'), 'As a Compose file'];
+  return { ...tableOf('stack', columns, rows), sortBy: 0 };
+}
+
+function serviceRow(definition: ListedDefinition): Row[] {
+  const { service } = definition;
+  if (service === undefined) return [];
+  const texts = {
+    global: 'on every node',
+    globalJob: 'job, once on every node',
+    replicatedJob: `job, ${counted(service.replicas ?? 1, 'time')}`,
+    replicated: counted(service.replicas ?? 1, 'replica'),
+  };
+  const runs = { text: texts[service.mode], value: service.replicas ?? -1 };
+  return [row(definition, { text: service.image, as: 'code' }, runs, usesCell(service))];
+}
+
+function containerRow(definition: ListedDefinition): Row[] {
+  const { container } = definition;
+  if (container === undefined) return [];
+  const state = container.running ? 'running' : 'stopped';
+  return [row(definition, { text: container.image, as: 'code' }, state, usesCell(container))];
+}
+
+function otherRow(definition: ListedDefinition): Row[] {
+  const { kind, detail = '' } = definition;
+  return ['service', 'container', 'volume'].includes(kind) ? [] : [row(definition, kind, detail)];
+}
+
+function row({ id, name, stack, node = name }: ListedDefinition, ...cells: Cell[]): Row {
+  const lines = listed([stack && `stack ${stack}`, node !== name && `on ${node}`]);
+  return { cells: [{ text: name, lines }, ...cells], actions: definitionActions(id, name) };
+}
+
+function usesCell({ mounts = [], ports = [], ...uses }: Partial<ServiceFacts>): Cell {
+  const lines = listed([
+    ...mounts,
+    ...ports.map((port) => `port ${port}`),
+    namesLine('networks:', uses.networks),
+    namesLine('secrets:', uses.secrets),
+    namesLine('configs:', uses.configs),
+  ]);
+  return { text: '', value: lines.length, lines };
+}
+
+function namesLine(start: string, names: readonly string[] = []): string | false {
+  return names.length > 0 && `${start} ${names.join(', ')}`;
+}
+
+function definitionActions(on: string, name: string): Action[] {
+  return [
+    { id: 'json', on, icon: 'json', title: `Open ${name} as JSON` },
+    { id: 'compare', on, icon: 'diff', title: `Compare ${name} with live` },
+  ];
+}
+
+function volumeRow(content: ArchiveContent): Row {
+  const { id, name, node, files, fileBytes, whole, special, links } = content;
+  const lines = listed([
+    node !== '' && `on ${node}`,
+    namesLine('used by', content.services),
+    namesLine('scaled to zero:', content.stopped),
+    links > 0 && counted(links, 'link'),
+    special > 0 && counted(special, 'special file'),
+    !whole && 'incomplete: the archive ends here or is damaged',
+  ]);
+  const text = id === undefined && name === 'raft' ? 'Raft state' : name;
+  const cells: Cell[] = [{ text, lines, tone: whole ? undefined : 'bad' }, files, fileBytes];
+  if (id === undefined) return { cells };
+  const browse = browseAction(name, pathName(Buffer.from(id)));
+  return { cells, actions: [browse, ...definitionActions(id, name)] };
+}

@@ -1,0 +1,88 @@
+import type { FilePage } from '../../app/messages/fileMessages';
+import { errorNotice, listed } from '../../core/sheet';
+import type { Action, Notice, Sheet } from '../../core/sheet';
+import { fileSheet } from '../../sheets/backup';
+import { amountText, bytesText } from '../../text/figures';
+import { timeTexts } from '../shared/format';
+
+const read = (title: string): Action => ({ id: 'read', title, icon: 'refresh', primary: true });
+
+const FILE_NOTICES: Record<FilePage['file'], Notice | undefined> = {
+  same: undefined,
+  changed: {
+    tone: 'warning',
+    title: 'The file has changed on disk. This page shows the previous version.',
+    actions: [read('Read Again')],
+  },
+  deleted: {
+    tone: 'warning',
+    title: 'The file was moved or deleted. This page shows its last known contents.',
+  },
+};
+
+const LOCKS = {
+  passphrase: {
+    wrong: 'The passphrase is not correct.',
+    next: 'Enter its passphrase to see the contents. The passphrase is kept in memory only.',
+    title: 'Enter Passphrase…',
+  },
+  openpgp: {
+    wrong: 'The backup is not encrypted for this private key.',
+    next: 'Choose the private key of a recipient to see the contents.',
+    title: 'Choose Private Key…',
+  },
+};
+
+/** The backup's sheet with its buttons, or why the backup can't be shown yet. */
+export function pageSheet({ name, state, file, busy }: FilePage): Sheet {
+  if (state.kind === 'reading') {
+    const { progress = { phase: 'Reading' } } = state;
+    const actions = [{ id: 'cancel', title: 'Cancel', icon: 'close' }];
+    return { title: name, subtitle: `${progress.phase} ${amountText(progress)}`, actions };
+  }
+  if (state.kind !== 'shown') return { title: name, verdict: obstacle(state) };
+  const { notRestorable, browsable, vendor, size } = state.shown;
+  const sheet = fileSheet(state.shown, { time: (iso) => timeTexts(iso).local });
+  const slow = { busy: busy === true, disabled: file === 'deleted' };
+  const restore = notRestorable ? { disabled: true, hint: notRestorable } : { primary: true };
+  const [verdict, ...notices] = listed([FILE_NOTICES[file], sheet.verdict]);
+  return {
+    ...sheet,
+    title: name,
+    subtitle: `${sheet.title} · ${bytesText(size)}`,
+    verdict,
+    notices: [...notices, ...listed(sheet.notices)],
+    actions: [
+      { id: 'restore', title: 'Restore…', icon: 'history', ...slow, ...restore },
+      browsable && { id: 'browse', title: 'Browse Contents', icon: 'search' },
+      { id: 'verify', title: 'Verify Again', icon: 'verified', ...slow },
+      vendor?.copyHint !== undefined && {
+        id: 'copyJson',
+        title: 'Copy as JSON',
+        icon: 'json',
+        hint: vendor.copyHint,
+        ...slow,
+      },
+    ],
+  };
+}
+
+function obstacle(state: Exclude<FilePage['state'], { kind: 'reading' | 'shown' }>): Notice {
+  if (state.kind === 'cancelled') {
+    const title = 'Reading was cancelled';
+    return { tone: 'info', title, text: 'Nothing was changed.', actions: [read('Read File')] };
+  }
+  if (state.kind === 'failed') {
+    const log = { id: 'showLog', title: 'Show Log', icon: 'output' };
+    return { ...errorNotice(state.error), actions: [read('Try Again'), log] };
+  }
+  const { wrong, next, title } = LOCKS[state.by];
+  return {
+    tone: 'info',
+    icon: 'lock',
+    title: 'This backup is encrypted',
+    text: state.wrong ? wrong : undefined,
+    next,
+    actions: [{ id: 'unlock', title, icon: 'key', primary: true }],
+  };
+}
