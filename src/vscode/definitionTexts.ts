@@ -1,7 +1,8 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
+import type { CallOptions } from '../app/workers/operationsClient';
 import { coreErrors } from '../core/errors';
-import type { DecryptionSecrets } from '../core/ports';
+import type { DecryptionSecrets, TextForm } from '../core/ports';
 import { named, planText } from './commands/pruneWords';
 import { configuredDecryption, withDecryption } from './decryption';
 import { tellChanged } from './definitionDocuments';
@@ -53,8 +54,8 @@ export async function definitionText(services: Services, uri: vscode.Uri): Promi
   if (query.of === 'retention' || query.of === 'config') return query.text;
   if (query.of === 'thing')
     return (await import('./commands/lookInside')).readAgain(services, query);
-  if (query.of === 'export') return (await readExport(services, query.path)).text ?? '';
-  if (query.of === 'backup') return (await readArchived(services, query)).text ?? '';
+  if (query.of === 'backup' || query.of === 'export')
+    return (await readArchived(services, query)).text ?? '';
   const entry = services.store.entries.find(({ key }) => key === query.cluster);
   if (entry === undefined) throw gone('The cluster is no longer configured.');
   if (query.of === 'prune') return prunePlan(services, entry);
@@ -70,29 +71,18 @@ async function prunePlan(services: Services, entry: ClusterEntry): Promise<strin
   return planText(prunesOnPlatform(entry) ? named(plan) : plan);
 }
 
-/** A definition's text in a backup; absent where the backup has none of that id. */
-export interface ArchivedText {
-  text?: string;
-  /** When the backup was made. */
-  created?: string;
-}
-
-/** What opens the file is asked for where it is not known. */
-export async function readArchived(
+/** The text of a definition in a backup; without an ID, all of an export. Asks for the passphrase if it is not known. */
+export function readArchived(
   services: Services,
-  { path, id, as }: Omit<Extract<DefinitionQuery, { of: 'backup' }>, 'of'>,
+  { path, id, as = 'json' }: { path: string; id?: string; as?: TextForm },
   known?: DecryptionSecrets,
-): Promise<ArchivedText> {
-  const source = { kind: 'file', path } as const;
-  return decrypted(
-    services,
-    path,
-    (decryption) =>
-      reading(path, (options) =>
-        services.client.call('backupText', { source, decryption, id, as }, options),
-      ),
-    known,
-  );
+): Promise<{ text?: string; created?: string }> {
+  const request = { source: { kind: 'file', path }, id, as } as const;
+  const read = (decryption: DecryptionSecrets) =>
+    reading(path, (options) =>
+      services.client.call('backupText', { ...request, decryption }, options),
+    );
+  return decrypted(services, path, read, known);
 }
 
 /** Opens a text of a backup that is open as a document of its own. */
@@ -109,17 +99,8 @@ export async function openArchived(
   await vscode.window.showTextDocument(uri, { preview: true });
 }
 
-/** The whole text of an export: what opens it is asked for where it is not known. */
-export function readExport(services: Services, path: string): Promise<ArchivedText> {
-  const source = { kind: 'file', path } as const;
-  return decrypted(services, path, (decryption) =>
-    reading(path, (options) =>
-      services.client.call('backupText', { source, decryption, as: 'json' }, options),
-    ),
-  );
-}
-
-async function decrypted<T>(
+/** Reads a file with the secrets of its cluster, or with those that the person enters. @throws `core.cancelled` */
+export async function decrypted<T>(
   services: Services,
   path: string,
   read: (decryption: DecryptionSecrets) => Promise<T>,
@@ -134,13 +115,7 @@ async function decrypted<T>(
 }
 
 /** Told how far it is, and can be cancelled. */
-export async function reading<T>(
-  path: string,
-  read: (options: {
-    signal: AbortSignal;
-    progress: (update: Parameters<typeof progressText>[0]) => void;
-  }) => Promise<T>,
-): Promise<T> {
+export function reading<T>(path: string, read: (options: CallOptions) => Promise<T>): Promise<T> {
   return withProgress(`Reading ${basename(path)}`, ({ signal, report }) =>
     read({ signal, progress: (update) => report(progressText(update)) }),
   );

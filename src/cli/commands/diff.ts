@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { STDIN } from '../../app/stdin';
 import { countByKind } from '../../core/contents/compare';
-import type { Differences } from '../../core/model';
+import { changesText } from '../../sheets/backup';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { clusterNamed } from '../configuration';
@@ -75,8 +75,9 @@ export function diffCommand(program: Command, withCli: WithCli): void {
         return;
       }
       cli.out.text(differences.map(({ change, path }) => `${SIGNS[change]} ${path}\n`).join(''));
+      const kinds = Object.entries(counts).map(([kind, one]) => `${kind} ${changesText(one)}`);
       throw cliErrors.different({
-        message: `${after.name} differs from ${before.source.name}: ${countsText(counts)}.`,
+        message: `${after.name} differs from ${before.source.name}: ${kinds.join('; ')}.`,
       });
     }),
   );
@@ -105,14 +106,4 @@ async function openCluster(cli: Cli, before: OpenedContents, named?: string): Pr
   const cluster = await resolved(cli, clusterNamed(await cli.configuration(), name));
   const session = await before.operations.contentsOpenLive({ cluster }, cli.context);
   return { session, name: `"${name}"`, document: { cluster: name } };
-}
-
-/** `key 3 added, 1 changed; policy 1 removed`. */
-function countsText(counts: Readonly<Record<string, Differences>>): string {
-  return Object.entries(counts)
-    .map(([kind, changes]) => {
-      const parts = Object.entries(changes).filter(([, count]) => count > 0);
-      return `${kind} ${parts.map(([change, count]) => `${count} ${change}`).join(', ')}`;
-    })
-    .join('; ');
 }

@@ -1,13 +1,14 @@
 import type { Command } from 'commander';
 import { layOut } from '../../core/contents/layOut';
 import type { Version } from '../../core/contents/history';
+import type { Table } from '../../core/sheet';
 import { bytesText } from '../../text/figures';
 import { listBackups } from '../backups';
 import { clusterNamed } from '../configuration';
 import type { WithCli } from '../cli';
 import { backupSource, decryptionOf, withDecryptionOptions } from '../source';
 import type { DecryptionOptions } from '../source';
-import { table, timeText } from '../../text/terminal';
+import { timeText } from '../../text/terminal';
 import { unifiedDiff } from '../unifiedDiff';
 
 interface Options extends DecryptionOptions {
@@ -40,33 +41,24 @@ export function historyCommand(program: Command, withCli: WithCli): void {
         await cli.operations()
       ).contentsHistory({ vault, cluster, path, texts, decryption }, cli.context);
       cli.out.document({ cluster, path, versions: versions.map(documentOf), unread });
-      cli.out.text(
-        texts
-          ? versions.map((version, at) => patchText(path, version, versions[at - 1])).join('\n')
-          : versionsText(versions),
-      );
+      const patch = (version: Version, at: number) => patchText(path, version, versions[at - 1]);
+      if (texts) cli.out.text(versions.map(patch).join('\n'));
+      else cli.out.sheet({ tables: [versionsTable(versions)] });
       for (const { id, error } of unread) cli.out.warn(`${id} could not be read: ${error.message}`);
     }),
   );
 }
 
-function versionsText(versions: readonly Version[]): string {
-  return table(
-    [
-      { title: 'FIRST SEEN IN BACKUP OF' },
-      { title: 'WHAT' },
-      { title: 'SIZE' },
-      { title: 'AFTER' },
-      { title: 'BACKUP' },
-    ],
-    versions.map(({ change, id, created, after, size }) => [
-      timeText(created),
-      after === undefined ? 'there' : WORDS[change],
-      size === undefined ? '' : bytesText(size),
-      after === undefined ? '' : timeText(after.created),
-      id,
-    ]),
-  );
+function versionsTable(versions: readonly Version[]): Table {
+  const titles = ['First seen in backup of', 'What', 'Size', 'After', 'Backup'];
+  const rows = versions.map(({ change, id, created, after, size }) => {
+    const [what, since] = after ? [WORDS[change], timeText(after.created)] : ['there', ''];
+    return {
+      cells: [timeText(created), what, size === undefined ? '' : bytesText(size), since, id],
+    };
+  });
+  const columns = titles.map((title) => ({ title }));
+  return { id: 'versions', title: '', noun: ['version', 'versions'], columns, rows };
 }
 
 function documentOf({ content: _, ...version }: Version): object {

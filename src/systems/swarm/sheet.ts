@@ -14,7 +14,7 @@ import {
   tableOf,
   verified,
 } from '../shared/sheetParts';
-import { SwarmChecker } from './archive/checker';
+import { INCOMPLETE, SwarmChecker } from './archive/checker';
 import { listDefinitions } from './archive/definitionFacts';
 import type { ListedDefinition, ServiceFacts } from './archive/definitionFacts';
 import type { ContentSummary, Definition, SwarmManifest, SwarmSummary } from './archive/layout';
@@ -90,6 +90,8 @@ function sheetOf(found: ArchiveFindings, report: SnapshotReport, { error }: Read
   const { manifest, definitions, contents } = found;
   const files = report.counts['File'] ?? 0;
   const { refused } = report.facts;
+  // What is incomplete is among the notes already.
+  const lines = Array.isArray(refused) ? refused.filter((one) => !one.startsWith(INCOMPLETE)) : [];
   const count = (kind: string) =>
     figure(definitions.filter((one) => one.kind === kind).length, kind);
   const stacks = stacksTable(found);
@@ -97,10 +99,7 @@ function sheetOf(found: ArchiveFindings, report: SnapshotReport, { error }: Read
   return {
     title: `Docker Swarm backup${manifest ? ` of ${manifest.cluster}` : ''}`,
     verdict: verdictOn(found, files, error),
-    notices: [
-      notesOf(found),
-      Array.isArray(refused) && listNotice('warning', 'Will not be restored', [{ lines: refused }]),
-    ],
+    notices: [notesOf(found), listNotice('warning', 'Will not be restored', [{ lines }])],
     figures: [
       figure(stacks.rows.length, 'stack'),
       ...['service', 'container'].map(count),

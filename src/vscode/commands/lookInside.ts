@@ -3,19 +3,21 @@ import * as vscode from 'vscode';
 import { defined } from '../../core/defined';
 import type { SourceRef } from '../../app/parts';
 import { layOut } from '../../core/contents/layOut';
+import { countByKind, total } from '../../core/contents/compare';
 import type { Difference } from '../../core/contents/compare';
 import type { Version } from '../../core/contents/history';
 import { coreErrors, isClusterBackupError } from '../../core/errors';
 import { parseSelector } from '../../core/model';
 import type { Backup } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
+import { changesText } from '../../sheets/backup';
 import { counted } from '../../text/figures';
 import { configuredDecryption, withDecryption } from '../decryption';
-import { keepCompared, openText, reading } from '../definitionTexts';
+import { decrypted, keepCompared, openText, reading } from '../definitionTexts';
 import { definitionUri } from '../definitionUris';
 import type { DefinitionQuery } from '../definitionUris';
 import { commands } from '../../ids';
-import { backupAt, ownerOf } from '../ownerOf';
+import { backupAt } from '../ownerOf';
 import { runCommand } from '../run';
 import type { Services } from '../services';
 import { momentText } from '../text';
@@ -70,42 +72,21 @@ export async function chooseForThing(
   const of = inside.file === undefined ? undefined : backupAt(services.store, inside.file);
   const { live, restores } = of?.entry.definition.capabilities.inside ?? {};
   const selector = restores === true ? parseSelector(path) : undefined;
-  const item = (icon: string, label: string, run: () => Promise<unknown>) => ({
-    icon,
-    label,
-    run,
-  });
-  const items = [
-    ...(of !== undefined && !isFolder
-      ? [
-          ...(live === undefined
-            ? []
-            : [
-                item('diff', 'Compare with Current Cluster', () =>
-                  compareThing(services, of.entry, inside, path),
-                ),
-              ]),
-          item('versions', 'Show History across Backups', () =>
-            showHistory(services, of.entry, inside.decryption, path),
-          ),
-        ]
-      : []),
-    ...(of !== undefined && selector !== undefined
-      ? [
-          item('history', 'Restore Only This…', () =>
-            restoreBackup(services, of, { dryRun: false, choices: { only: [selector] } }),
-          ),
-        ]
-      : []),
-    ...(isFolder
-      ? [
-          item('export', 'Export as JSON, without Secrets', () =>
-            shareFolder(services, inside, path),
-          ),
-        ]
-      : []),
-    item('copy', 'Copy Path', async () => vscode.env.clipboard.writeText(path)),
-  ];
+  const item = (icon: string, label: string, run: () => unknown) => ({ icon, label, run });
+  const items = [];
+  if (of && !isFolder) {
+    const compare = () => compareThing(services, of.entry, inside, path);
+    const history = () => showHistory(services, of.entry, inside.decryption, path);
+    if (live !== undefined) items.push(item('diff', 'Compare with Current Cluster', compare));
+    items.push(item('versions', 'Show History across Backups', history));
+  }
+  if (of && selector) {
+    const options = { dryRun: false, choices: { only: [selector] } };
+    items.push(item('history', 'Restore Only This…', () => restoreBackup(services, of, options)));
+  }
+  const share = () => shareFolder(services, inside, path);
+  if (isFolder) items.push(item('export', 'Export as JSON, without Secrets', share));
+  items.push(item('copy', 'Copy Path', () => vscode.env.clipboard.writeText(path)));
   await (await services.ui.pick(items, { title: path, placeHolder: 'Select an action' }))?.run();
 }
 
@@ -138,22 +119,17 @@ export async function compareBackup(
   const first = await openInside(services, entry, backup);
   if (first === undefined) return;
   const { other } = picked;
-  const opened =
-    other === undefined
-      ? await openCluster(services, entry)
-      : await openInside(services, second?.entry ?? entry, other);
-  if (opened === undefined) {
-    first.close();
-    return;
-  }
-  // The older one stands on the left.
-  const isOlder = other === undefined || other.manifest.created > backup.manifest.created;
-  const [before, after] = isOlder ? [first, opened] : [opened, first];
+  let opened: Opened | undefined;
   try {
-    await showDifferences(services, before, after);
+    opened = other
+      ? await openInside(services, second?.entry ?? entry, other)
+      : await openCluster(services, entry);
+    // The older one is on the left.
+    const isOlder = other === undefined || other.manifest.created > backup.manifest.created;
+    if (opened) await showDifferences(services, isOlder ? [first, opened] : [opened, first]);
   } finally {
-    before.close();
-    after.close();
+    first.close();
+    opened?.close();
   }
 }
 
@@ -165,11 +141,9 @@ export async function readAgain(
   if (file === undefined) {
     throw coreErrors.unknownBackup({ message: 'The source of this document no longer exists.' });
   }
-  const owner = ownerOf(services.store, file);
-  const known = owner === undefined ? {} : await configuredDecryption(services, owner);
-  const source = { kind: 'file', path: file } as const;
-  const opened = await openSource(services, source, { file, name: basename(file) }, known);
-  if (opened === undefined) throw coreErrors.cancelled({ message: 'Cancelled.' });
+  const opened = await decrypted(services, file, (decryption) =>
+    openSource(services, { kind: 'file', path: file }, { file, name: basename(file), decryption }),
+  );
   try {
     return (await read(services, opened, path, secrets))?.text ?? '';
   } finally {
@@ -177,7 +151,7 @@ export async function readAgain(
   }
 }
 
-async function showDifferences(services: Services, before: Opened, after: Opened): Promise<void> {
+async function showDifferences(services: Services, [before, after]: [Opened, Opened]) {
   const { client, ui } = services;
   const { differences, next } = await client.call('contentsCompare', {
     before: before.session,
@@ -203,22 +177,13 @@ async function showDifferences(services: Services, before: Opened, after: Opened
     if (label !== undefined) changes.push([label, left, right]);
   }
   keepCompared(texts);
-  const title = `${before.name} ↔ ${after.name}: ${countsText(differences)}`;
+  const title = `${before.name} ↔ ${after.name}: ${changesText(total(countByKind(differences)))}`;
   await vscode.commands.executeCommand('vscode.changes', title, changes);
   if (next !== undefined) {
     void ui.info(
       `The first ${COMPARED} differences are shown. "cluster-backup diff" lists all of them.`,
     );
   }
-}
-
-/** `2 added, 1 changed`. */
-function countsText(differences: readonly Difference[]): string {
-  return (['added', 'removed', 'changed'] as const)
-    .map((change) => [change, differences.filter((one) => one.change === change).length] as const)
-    .filter(([, count]) => count > 0)
-    .map(([change, count]) => `${count} ${change}`)
-    .join(', ');
 }
 
 /** Opens a thing as a read-only document. Its secrets are masked until the person asks for them. */
@@ -357,6 +322,7 @@ async function read({ client }: Services, inside: Inside, path: string, secrets?
   }
 }
 
+/** Undefined if the backup is encrypted and the person gives up. */
 async function openInside(
   services: Services,
   entry: ClusterEntry,
@@ -365,27 +331,16 @@ async function openInside(
   const { path, manifest } = backup;
   const source = sourceOf(entry, manifest.id);
   const configured = await configuredDecryption(services, entry);
-  return openSource(services, source, { file: path, name: backupName(backup) }, configured);
+  return withDecryption(services, path, configured, (decryption) =>
+    openSource(services, source, { file: path, name: backupName(backup), decryption }),
+  );
 }
 
-/** Undefined where it is encrypted and the person gives up. */
-async function openSource(
-  services: Services,
-  source: SourceRef,
-  { file, name }: { file: string; name: string },
-  known: DecryptionSecrets,
-): Promise<Opened | undefined> {
-  let opening = known;
-  const open = (decryption: DecryptionSecrets) => {
-    opening = decryption;
-    return reading(file, (options) =>
-      services.client.call('contentsOpen', { source, decryption }, options),
-    );
-  };
-  const session = await withDecryption(services, file, known, open);
-  return session === undefined
-    ? undefined
-    : opened(services, { session, file, name, decryption: opening });
+async function openSource(services: Services, source: SourceRef, of: Omit<Inside, 'ask'>) {
+  const session = await reading(of.file ?? of.name, (options) =>
+    services.client.call('contentsOpen', { source, decryption: of.decryption }, options),
+  );
+  return opened(services, { ...of, session });
 }
 
 async function openCluster(services: Services, entry: ClusterEntry): Promise<Opened> {

@@ -7,7 +7,7 @@ import { commands } from '../../ids';
 import { editorOf, isTextFormat, usualFormat } from '../../systems/formats';
 import { bytesText, spanText } from '../../text/figures';
 import { withDecryption } from '../decryption';
-import { openText, readExport } from '../definitionTexts';
+import { openText, readArchived } from '../definitionTexts';
 import { editorErrors } from '../editorErrors';
 import { showHosted } from '../panels/hostedPanel';
 import { runOperation } from '../runOperation';
@@ -43,7 +43,7 @@ async function openExport(
   { config, definition }: ClusterEntry,
   { path, manifest }: Backup,
 ): Promise<void> {
-  const { text = '' } = await readExport(services, path);
+  const { text = '' } = await readArchived(services, { path });
   const what = definition.capabilities.exports?.title ?? 'Export';
   const when = momentText(manifest.created, new Date());
   const title = `${what} of ${config.name} (${when}), not a backup`;
