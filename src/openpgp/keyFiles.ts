@@ -1,4 +1,5 @@
 import type { Key } from 'openpgp';
+import { messageOf } from '../core/errors';
 import type { KeySource } from '../core/ports';
 import type { openpgpErrors } from './errors';
 
@@ -34,8 +35,10 @@ export async function readKeys(
     const read = blocks.map((block) => openpgp.readKeys({ binaryKeys: Uint8Array.from(block) }));
     keys = (await Promise.all(read)).flat();
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    throw bad({ message: `${what} contains an OpenPGP key that can't be read: ${why}.`, cause });
+    throw bad({
+      message: `${what} contains an OpenPGP key that can't be read: ${messageOf(cause)}.`,
+      cause,
+    });
   }
   return keys.map((key) => ({ key, name: nameOf(key, isText ? undefined : source.path) }));
 }

@@ -1,5 +1,10 @@
 import type { SecretKeyPacket, SecretSubkeyPacket } from 'openpgp';
-import { coreErrors, isClusterBackupError, type ClusterBackupError } from '../core/errors';
+import {
+  coreErrors,
+  isClusterBackupError,
+  messageOf,
+  type ClusterBackupError,
+} from '../core/errors';
 import type { DecryptionSecrets, KeySource } from '../core/ports';
 import { openpgpErrors } from './errors';
 import { hexId, readKeys } from './keyFiles';
@@ -77,7 +82,7 @@ async function unlock({ packet, name }: Way, passphrase: string | undefined): Pr
     await packet.decrypt(passphrase);
     await packet.validate();
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = messageOf(cause);
     if (/^Incorrect key passphrase/.test(why)) {
       throw openpgpErrors.wrongPassphrase({
         message: `The passphrase does not open the private key ${name}.`,

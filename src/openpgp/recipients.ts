@@ -1,5 +1,5 @@
 import type { Key, PublicKey } from 'openpgp';
-import { toErrorInfo } from '../core/errors';
+import { messageOf, toErrorInfo } from '../core/errors';
 import type { EncryptionRequest, EncryptionWarning, KeySource } from '../core/ports';
 import { openpgpErrors } from './errors';
 import { hexId, readKeys, type NamedKey } from './keyFiles';
@@ -187,8 +187,10 @@ function cannotEncrypt(key: Key, name: string, cause: unknown) {
       cause,
     });
   }
-  const why = cause instanceof Error ? cause.message : String(cause);
-  return openpgpErrors.badKey({ message: `The key ${name} can't encrypt: ${why}.`, cause });
+  return openpgpErrors.badKey({
+    message: `The key ${name} can't encrypt: ${messageOf(cause)}.`,
+    cause,
+  });
 }
 
 function noneValid(all: readonly Recipient[]) {

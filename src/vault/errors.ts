@@ -1,4 +1,9 @@
-import { errorTable, isClusterBackupError, type ClusterBackupError } from '../core/errors';
+import {
+  errorTable,
+  isClusterBackupError,
+  messageOf,
+  type ClusterBackupError,
+} from '../core/errors';
 import { FileLimitError } from './smallFile';
 
 /** The folder where backups are kept: docs/vault.md. */
@@ -105,7 +110,10 @@ type FsReason = 'read' | 'write';
 
 const isWindows = process.platform === 'win32';
 
-const reasons: Record<string, { kind: keyof typeof kinds; why: string }> = {
+const reasons: Record<
+  string,
+  { kind: Exclude<keyof typeof vaultErrors, 'codes'> | 'denied'; why: string }
+> = {
   ENOSPC: { kind: 'diskFull', why: 'the disk is full' },
   EDQUOT: { kind: 'quota', why: 'the quota is used up' },
   EROFS: { kind: 'notWritable', why: 'the file system is read-only' },
@@ -137,19 +145,6 @@ const reasons: Record<string, { kind: keyof typeof kinds; why: string }> = {
   ENODEV: { kind: 'ioFailed', why: 'the device is no longer available' },
 };
 
-const kinds = {
-  diskFull: vaultErrors.diskFull,
-  quota: vaultErrors.quota,
-  notWritable: vaultErrors.notWritable,
-  heldOpen: vaultErrors.heldOpen,
-  hostNotAllowed: vaultErrors.hostNotAllowed,
-  tooLarge: vaultErrors.tooLarge,
-  exists: vaultErrors.exists,
-  ioFailed: vaultErrors.ioFailed,
-  outside: vaultErrors.outside,
-  denied: undefined,
-};
-
 /** The system's code of an error, e.g. `ENOENT`; undefined for anything else. */
 export function errnoOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error)) return undefined;
@@ -177,11 +172,19 @@ export function vaultError(
   }
   const code = errnoOf(error);
   const reason = code === undefined ? undefined : reasons[code];
-  const why = reason?.why ?? (error instanceof Error ? error.message : String(error));
-  const denied = access === 'write' ? vaultErrors.notWritable : vaultErrors.notReadable;
-  const make = reason === undefined ? vaultErrors.failed : (kinds[reason.kind] ?? denied);
-  return make({
+  const why = reason?.why ?? messageOf(error);
+  const denied = access === 'write' ? 'notWritable' : 'notReadable';
+  const kind = reason?.kind ?? 'failed';
+  return vaultErrors[kind === 'denied' ? denied : kind]({
     message: `${what} failed at ${path}: ${why}${code === undefined ? '' : ` (${code})`}.`,
     cause: error,
+  });
+}
+
+/** What was read; undefined if there is no such file. @throws as `vaultError` */
+export function unlessMissing<T>(reading: Promise<T>, what: string, path: string) {
+  return reading.catch((error: unknown) => {
+    if (errnoOf(error) === 'ENOENT') return undefined;
+    throw vaultError(error, what, path, 'read');
   });
 }

@@ -5,7 +5,7 @@ import { manifestSchema } from '../core/manifest';
 import type { Manifest } from '../core/model';
 import type { VaultProblem } from '../core/ports';
 import { vaultErrors } from './errors';
-import { renameSynced, syncFolder, writeNewFile, type StepHook } from './files';
+import { syncFolder, writeNewFile, type StepHook } from './files';
 import { isPlainName, MANIFEST, TEMP } from './names';
 import { newOwner } from './process';
 
@@ -97,11 +97,6 @@ export async function replaceManifest(file: string, raw: Json, step: StepHook): 
     await prepared.drop().catch(() => undefined);
     throw error;
   }
-}
-
-/** Completes a change that a crash cut off right before its last rename. */
-export function finishManifest(temp: string, file: string): Promise<void> {
-  return renameSynced(temp, file + MANIFEST);
 }
 
 /**

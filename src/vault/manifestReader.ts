@@ -195,16 +195,13 @@ function isSame(a: FileFacts, b: FileFacts): boolean {
 
 /** A pipe that nobody writes to would keep who opens it for ever. */
 function refuseOther(path: string, stat: Stats): void {
-  if (!stat.isFile() || stat.size > MAX_BYTES) throw noManifest(path, stat);
-}
-
-function noManifest(path: string, stat: Stats) {
+  if (stat.isFile() && stat.size <= MAX_BYTES) return;
   if (stat.isSymbolicLink()) {
     const message = `The manifest ${path} is a link. Links are not allowed in a vault.`;
-    return vaultErrors.outside({ message });
+    throw vaultErrors.outside({ message });
   }
   const why = stat.isFile() ? `is ${stat.size} bytes long` : 'is not a file';
-  return vaultErrors.damagedManifest({ message: `The manifest ${path} ${why}.` });
+  throw vaultErrors.damagedManifest({ message: `The manifest ${path} ${why}.` });
 }
 
 /**

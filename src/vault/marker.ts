@@ -1,12 +1,13 @@
 import { lstat } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
+import { unlessInvalid } from '../core/failures';
 import { rename, rm, unlink } from './patient';
 import { readText } from './smallFile';
 import { errnoOf, vaultErrors } from './errors';
 import { DEAD, UPDATING } from './names';
 import { openNew } from './files';
 import { STALE_MS, startHeartbeat } from './heartbeat';
-import { newOwner, ownerHasEnded, ownerSchema, type Owner } from './process';
+import { newOwner, ownerHasEnded, ownerSchema } from './process';
 
 export interface Marker {
   release(): Promise<void>;
@@ -52,40 +53,16 @@ export async function markerState(
   path: string,
   staleMs = STALE_MS,
 ): Promise<'absent' | 'alive' | 'dead'> {
-  const found = await readMarker(path);
-  if (found === undefined) return 'absent';
-  return isAlive(found, staleMs) ? 'alive' : 'dead';
-}
-
-interface FoundMarker {
-  /** Undefined where a crash came before the name was written. */
-  owner: Owner | undefined;
-  age: number;
-}
-
-async function readMarker(path: string): Promise<FoundMarker | undefined> {
   try {
     const { mtimeMs } = await lstat(path);
-    const owner = await readOwner(path);
-    return { owner, age: Date.now() - mtimeMs };
+    const text = await readText(path);
+    // Undefined where a crash came before the name was written.
+    const owner = unlessInvalid(() => ownerSchema.parse(JSON.parse(text)));
+    return Date.now() - mtimeMs < staleMs && !(owner && ownerHasEnded(owner)) ? 'alive' : 'dead';
   } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return undefined;
+    if (errnoOf(error) === 'ENOENT') return 'absent';
     throw error;
   }
-}
-
-/** Who is named in a marker; undefined where the file says nothing we understand. */
-export async function readOwner(path: string): Promise<Owner | undefined> {
-  const text = await readText(path);
-  try {
-    return ownerSchema.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
-}
-
-function isAlive({ owner, age }: FoundMarker, staleMs: number): boolean {
-  return age < staleMs && !(owner && ownerHasEnded(owner));
 }
 
 /** Takes a dead marker away, so that of several who find it one goes on. */

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { CLUSTER_NAME_PATTERN, labelProblem } from '../core/model';
 import type { Manifest } from '../core/model';
 import { isPart } from '../core/policy/policyBackup';
+import type { Vault } from '../core/ports';
 import { vaultErrors } from './errors';
 
 /** Beside each backup: what the vault knows of it. */
@@ -33,13 +34,7 @@ export const SERVED = '.schedule.json';
 const ULID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
 const ENDING = /^(\.[A-Za-z0-9]{1,16}){1,4}$/;
 
-export interface BackupName {
-  id: string;
-  cluster: string;
-  created: Date;
-  label?: string | undefined;
-  ending: string;
-}
+export type BackupName = Parameters<Vault['create']>[0];
 
 /**
  * `<cluster>-<UTC yyyymmddThhmmssZ>[-<label>]-<last 6 of the ULID>.snap[.gpg]`: sorts by time, says what it is, and never

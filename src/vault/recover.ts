@@ -1,9 +1,10 @@
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { renameSynced } from './files';
 import { rm } from './patient';
 import { readText } from './smallFile';
 import { heldSince } from './lock';
-import { finishManifest, parseManifest } from './manifestFile';
+import { parseManifest } from './manifestFile';
 import { clearDeadMarker, markerState } from './marker';
 import {
   CHECK_LOCK_HOLDER,
@@ -12,8 +13,8 @@ import {
   DELETING,
   LOCK_HOLDER,
   MANIFEST,
-  SERVED,
   PARTIAL,
+  SERVED,
   TEMP,
   UPDATING,
 } from './names';
@@ -80,7 +81,7 @@ async function recoverManifests(context: Context, names: string[]): Promise<void
     const file = name.slice(0, name.indexOf(MANIFEST));
     if (await isBeingChanged(join(folder, file), path, staleMs)) continue;
     if (await completes(context, path, file, names)) {
-      await finishManifest(path, join(folder, file));
+      await renameSynced(path, join(folder, file) + MANIFEST);
       say(context, file, 'backup completed');
     } else {
       await rm(path, { force: true });

@@ -1,5 +1,5 @@
-import { lstat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { asError } from '../core/failures';
 import { rename, rm } from './patient';
 import { coreErrors } from '../core/errors';
 import { errnoOf, vaultError, vaultErrors } from './errors';
@@ -12,6 +12,7 @@ import {
   type Marker,
 } from './marker';
 import { DELETING, MANIFEST, PARTIAL } from './names';
+import { kindOf } from './scan';
 
 export type Discard = (path: string) => Promise<void>;
 
@@ -104,16 +105,4 @@ export async function finishRemoval(
   return kept ? 'kept' : 'removed';
 }
 
-async function isThere(path: string): Promise<boolean> {
-  try {
-    await lstat(path);
-    return true;
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return false;
-    throw vaultError(error, 'Looking for the backup', path, 'read');
-  }
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
-}
+const isThere = async (path: string) => (await kindOf(path)) !== undefined;

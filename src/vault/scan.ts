@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { CLUSTER_NAME_PATTERN, type Backup, type Manifest } from '../core/model';
 import { storedSizeError } from '../core/operations/verifySource';
 import { VERSION } from '../core/version';
-import { errnoOf, vaultError } from './errors';
+import { errnoOf, unlessMissing, vaultError } from './errors';
 import { mapLimited } from './files';
 import { markerState } from './marker';
 import { problem, type VaultProblem } from './manifestFile';
@@ -34,12 +34,8 @@ export interface Scan {
 
 /** What is in a folder; nothing where the folder is not there (yet). */
 export async function readFolder(folder: string): Promise<Dirent[]> {
-  try {
-    return await readdir(folder, { withFileTypes: true });
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return [];
-    throw vaultError(error, 'Listing the vault', folder, 'read');
-  }
+  const entries = readdir(folder, { withFileTypes: true });
+  return (await unlessMissing(entries, 'Listing the vault', folder)) ?? [];
 }
 
 /**
@@ -195,13 +191,9 @@ async function fileAt(path: string): Promise<Stats | undefined> {
   return stat?.isFile() === true ? stat : undefined;
 }
 
-async function kindOf(path: string): Promise<Stats | undefined> {
-  try {
-    return await lstat(path);
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return undefined;
-    throw vaultError(error, 'Looking for the backup', path, 'read');
-  }
+/** What has this name, without following a link; undefined if nothing does. */
+export function kindOf(path: string): Promise<Stats | undefined> {
+  return unlessMissing(lstat(path), 'Looking for the backup', path);
 }
 
 /** While it is being deleted it is out of sight; cut off before the file went, it is back as it was. */

@@ -1,12 +1,13 @@
 import { lstat } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { defined } from '../core/defined';
+import { succeeds } from '../core/failures';
 import { manifestSchema } from '../core/manifest';
 import type { Backup, Manifest } from '../core/model';
 import { vaultError, vaultErrors } from './errors';
 import { closeToOthers, mapLimited, renameSynced, type StepHook } from './files';
 import { heldSince } from './lock';
-import { manifestBeside } from './manifestReader';
+import { fileOf, manifestBeside } from './manifestReader';
 import { replaceManifest } from './manifestFile';
 import type { ManifestReader } from './manifestReader';
 import { changingManifest, markerState } from './marker';
@@ -168,15 +169,7 @@ async function checkIsOurs(root: string, path: string): Promise<void> {
 
 /** @param former id of the manifest that may be there */
 async function refuseIfThere(path: string, former?: string): Promise<void> {
-  const there = await lstat(path).then(
-    () => true,
-    () => false,
-  );
-  if (
-    there &&
-    former !== undefined &&
-    (await manifestBeside(path.slice(0, -MANIFEST.length)))?.id === former
-  )
-    return;
-  if (there) throw vaultErrors.exists({ message: `${path} already exists.` });
+  if (!(await succeeds(lstat(path)))) return;
+  if (former !== undefined && (await manifestBeside(fileOf(path)))?.id === former) return;
+  throw vaultErrors.exists({ message: `${path} already exists.` });
 }

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { writeSync } from 'node:fs';
 import { lstat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { succeeds } from '../core/failures';
 import { rename, rm } from './patient';
 import { manifestSchema } from '../core/manifest';
 import type { Backup } from '../core/model';
@@ -12,7 +13,7 @@ import { makeFolder, openNew, syncFolder, type StepHook } from './files';
 import { prepareManifest, type PreparedManifest } from './manifestFile';
 import { changingManifest } from './marker';
 import { atOnce, isOnOwnDisk } from './ownDisk';
-import { backupFileName, markedFileName, MANIFEST, PARTIAL, type BackupName } from './names';
+import { backupFileName, MANIFEST, markedFileName, PARTIAL, type BackupName } from './names';
 
 /** Small chunks are gathered, so that each write to the disk or the share is worth its way. */
 const BLOCK = 1 << 18;
@@ -234,9 +235,4 @@ export async function makeClusterFolder(folder: string): Promise<void> {
   throw vaultErrors.outside({ message: `${folder} is a link. Links are not allowed in a vault.` });
 }
 
-export async function exists(path: string): Promise<boolean> {
-  return lstat(path).then(
-    () => true,
-    () => false,
-  );
-}
+export const exists = (path: string): Promise<boolean> => succeeds(lstat(path));

@@ -2,7 +2,7 @@ import { defined } from '../../core/defined';
 import type { Inventory } from '../../core/model';
 import type { ConnectedCluster, ItemisedAdapter, RunContext, WholeAdapter } from '../../core/ports';
 import type { Recovery } from '../../core/recovery';
-import { namesText } from './snapshot/report';
+import { someText } from '../../text/figures';
 import { startBackup } from './backup';
 import { compareRestored } from './checkRestored';
 import { openTarget, resolveTarget, type ConsulTarget, type Environment } from './connection';
@@ -10,7 +10,7 @@ import { ConsulClient } from './http';
 import { countAll, toInventory } from './inventory';
 import { KeyValues } from './keyValues';
 import { readRecovery } from './recovery';
-import { sendRestore, leavingServices } from './restore';
+import { leavingServices, sendRestore } from './restore';
 import { planItems, readTarget } from './restorePlan';
 import { readStatus } from './status';
 import { TakeBack } from './takeBack';
@@ -34,12 +34,8 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   ) {}
 
   readonly status: WholeAdapter['status'] = async ({ signal }) => {
-    const {
-      healthView: _,
-      index: __,
-      serverIds: ___,
-      ...status
-    } = await readStatus(await this.#own(), signal);
+    const all = await readStatus(await this.#own(), signal);
+    const { healthView: _, index: __, serverIds: ___, ...status } = all;
     return status;
   };
 
@@ -71,7 +67,7 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     const client = await this.#with(secrets);
     const checks = await compareRestored(client, content, context, this.#values);
     if (this.#leaving.length > 0) {
-      const names = namesText(this.#leaving);
+      const names = someText(this.#leaving);
       context.log.warn(`Services that no longer have an agent disappear within minutes: ${names}.`);
     }
     return checks;

@@ -1,3 +1,4 @@
+import { messageOf } from '../../core/errors';
 import { consulErrors } from './errors';
 
 /** Where Consul's own tool looks when it is told nothing. */
@@ -57,7 +58,7 @@ export function addressProblem(text: string): string | undefined {
     parseAddress(text);
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 

@@ -1,5 +1,5 @@
 import { defined } from '../../core/defined';
-import { coreErrors, isClusterBackupError } from '../../core/errors';
+import { coreErrors, hasCode } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../core/ports';
 import { remarkText, snapshotRemarks } from './snapshot/report';
 import type { HttpReply } from '../shared/http';
@@ -71,7 +71,7 @@ async function askLeader(client: ConsulClient, context: RunContext): Promise<Ans
     try {
       return { status, reply: await askForSnapshot(client, false, context) };
     } catch (error) {
-      const gone = isClusterBackupError(error) && error.code === 'consul.noLeader';
+      const gone = hasCode(error, 'consul.noLeader');
       if (again || !gone) throw error;
       await pauseFor(AFTER_LOSS, signal);
     }

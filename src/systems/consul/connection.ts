@@ -2,6 +2,8 @@ import { opendir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import { decodeText } from '../../core/config/textFile';
+import { messageOf } from '../../core/errors';
+import { unlessInvalid } from '../../core/failures';
 import type { ConnectedCluster } from '../../core/ports';
 import {
   FileLimitError,
@@ -11,9 +13,9 @@ import {
   whyUnreadable,
 } from '../../vault/smallFile';
 import type { HttpSettings, TlsSettings } from '../shared/http';
-import { DEFAULT_ADDRESS, addressText, isLocal, originOf, parseAddress } from './address';
+import { addressText, DEFAULT_ADDRESS, isLocal, originOf, parseAddress } from './address';
 import type { ConsulAddress } from './address';
-import { IN_CLEAR, NOT_VERIFIED, consulConnectionSchema } from './definition';
+import { consulConnectionSchema, IN_CLEAR, NOT_VERIFIED } from './definition';
 import type { ConsulConnection } from './definition';
 import { consulErrors } from './errors';
 
@@ -150,7 +152,7 @@ function environmentIsAbout(
 ): { secrets: boolean; tlsFiles: boolean } {
   const named = given(env['CONSUL_HTTP_ADDR']);
   if (configured === undefined) return { secrets: true, tlsFiles: true };
-  const theirs = parsedOrUndefined(named ?? DEFAULT_ADDRESS);
+  const theirs = unlessInvalid(() => parseAddress(named ?? DEFAULT_ADDRESS));
   const same =
     theirs !== undefined && isSame(address, theirs, bool(env['CONSUL_HTTP_SSL']) ?? false);
   return { secrets: same, tlsFiles: same || named === undefined };
@@ -159,14 +161,6 @@ function environmentIsAbout(
 function isSame(entry: ConsulAddress, named: ConsulAddress, envTls: boolean): boolean {
   const namedTls = (named.tls ?? false) || envTls;
   return addressText(entry, entry.tls ?? namedTls) === addressText(named, namedTls);
-}
-
-function parsedOrUndefined(text: string): ConsulAddress | undefined {
-  try {
-    return parseAddress(text);
-  } catch {
-    return undefined;
-  }
 }
 
 async function readToken(target: ConsulTarget): Promise<string | undefined> {
@@ -197,9 +191,8 @@ async function readTls(target: ConsulTarget): Promise<TlsSettings> {
   try {
     createSecureContext(settings);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
     throw consulErrors.badConnection({
-      message: `OpenSSL does not accept the certificates or the key of ${target.where} (${why}).`,
+      message: `OpenSSL does not accept the certificates or the key of ${target.where} (${messageOf(cause)}).`,
       next: 'Check that `caFile`, `clientCert` and `clientKey` are PEM files, and that key and certificate belong together.',
       cause,
     });

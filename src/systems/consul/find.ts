@@ -1,7 +1,8 @@
 import { get } from 'node:http';
 import { get as getOverTls } from 'node:https';
+import { unlessInvalid } from '../../core/failures';
 import type { FoundCluster } from '../../core/ports';
-import { DEFAULT_ADDRESS, addressText, originOf, parseAddress } from './address';
+import { addressText, DEFAULT_ADDRESS, originOf, parseAddress } from './address';
 import type { ConsulAddress } from './address';
 
 /** Milliseconds: who is close by answers at once. */
@@ -21,12 +22,8 @@ export async function findConsul(
 ): Promise<FoundCluster[]> {
   const named = env['CONSUL_HTTP_ADDR'];
   const isNamed = named !== undefined && named !== '';
-  let address: ConsulAddress;
-  try {
-    address = parseAddress(isNamed ? named : DEFAULT_ADDRESS);
-  } catch {
-    return [];
-  }
+  const address = unlessInvalid(() => parseAddress(isNamed ? named : DEFAULT_ADDRESS));
+  if (address === undefined) return [];
   const tls = address.tls ?? /^(1|t|true)$/i.test(env['CONSUL_HTTP_SSL'] ?? '');
   if (!(await answers(address, tls))) return [];
   const text = addressText(address, tls);

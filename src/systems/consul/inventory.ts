@@ -1,6 +1,7 @@
 import { defined } from '../../core/defined';
 import type { ClusterBackupError } from '../../core/errors';
 import type { ClusterStatus, Inventory } from '../../core/model';
+import { mapLimited } from '../../vault/files';
 import { consulErrors } from './errors';
 import { unlessDenied } from './http';
 import type { ConsulClient, ListCount } from './http';
@@ -173,7 +174,7 @@ async function countConfigEntries(
     );
     if (list !== undefined) add(total, list);
   };
-  await inParallel(CONFIG_KINDS, ask);
+  await mapLimited(CONFIG_KINDS, PARALLEL, ask);
   // An older Consul does not know every kind, so it has none of it.
   return refusals.every((said) => /invalid config entry kind/i.test(said)) ? total : undefined;
 }
@@ -196,22 +197,11 @@ async function countInstances(
   );
   if (services === undefined) return undefined;
   const total: ListCount = { count: 0, index: undefined, filtered: false };
-  await inParallel(Object.keys(services), async (name) => {
+  await mapLimited(Object.keys(services), PARALLEL, async (name) => {
     const path = `/v1/catalog/service/${encodeURIComponent(name)}`;
     add(total, await client.count(path, { purpose, query, signal }));
   });
   return total;
-}
-
-async function inParallel(
-  names: readonly string[],
-  ask: (name: string) => Promise<void>,
-): Promise<void> {
-  const left = [...names];
-  const work = async () => {
-    for (let name = left.pop(); name !== undefined; name = left.pop()) await ask(name);
-  };
-  await Promise.all(Array.from({ length: PARALLEL }, work));
 }
 
 function atLeast(version: string | undefined, major: number, minor: number): boolean {

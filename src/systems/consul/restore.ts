@@ -1,13 +1,21 @@
 import type { Readable } from 'node:stream';
 import type * as z from 'zod';
-import { isClusterBackupError, throwIfCancelled, type ClusterBackupError } from '../../core/errors';
+import { defined } from '../../core/defined';
+import {
+  hasCode,
+  isClusterBackupError,
+  throwIfCancelled,
+  type ClusterBackupError,
+} from '../../core/errors';
 import type { RestorePlanItem } from '../../core/plan';
+import { info, warning } from '../../core/planLines';
 import type { RunContext, SnapshotReport } from '../../core/ports';
+import { someText } from '../../text/figures';
 import { HttpStatusError } from '../shared/http';
 import { consulErrors } from './errors';
 import { unlessDenied, type ConsulClient } from './http';
 import { trustIn, type TokenView } from './inventory';
-import { listOf, namesText } from './snapshot/report';
+import { listOf } from './snapshot/report';
 import { nodesSchema, servicesSchema, sessionsSchema } from './wire';
 
 /** What is in a running cluster, as far as a snapshot brings back something that meets it; undefined: not seen whole. */
@@ -69,64 +77,52 @@ export function leavingServices({ facts }: SnapshotReport, { services }: LiveVie
  * Consul keeps a node's name for the id that it is registered with, as long as that one counts as alive
  * (hashicorp/consul agent/consul/state/catalog.go, ensureNoNodeWithSimilarNameTxn; consul-k8s#1576).
  */
-function nodeNames({ facts }: SnapshotReport, { nodes }: LiveView): RestorePlanItem[] {
+function* nodeNames({ facts }: SnapshotReport, { nodes }: LiveView): Iterable<RestorePlanItem> {
   const taken = listOf(facts, 'nodeIds').flatMap((entry) => {
     const [id, name] = pairOf(entry);
     const now = nodes?.get(name);
     return now === undefined || now === '' || now === id ? [] : [{ id, name, now }];
   });
   const [first] = taken;
-  if (first === undefined) return [];
+  if (first === undefined) return;
   const names = taken.map(({ name, id, now }) => `${name} (${id} in the backup, ${now} now)`);
-  return [
-    {
-      severity: 'warning',
-      code: 'consul.nodeNames',
-      title: 'Some nodes have another ID in the backup than in the cluster',
-      detail:
-        `${namesText(names)}. After the restore, these nodes can't register anything new ("Node name … is reserved by node …"). ` +
-        'Then remove the old entry of each node, and its agent registers again within a minute: ' +
-        `PUT /v1/catalog/deregister with {"Node":"${first.name}"}. ` +
-        'Or start the agent with its previous ID before the restore (`node_id`).',
-    },
-  ];
+  yield warning(
+    'consul.nodeNames',
+    'Some nodes have another ID in the backup than in the cluster',
+    `${someText(names)}. After the restore, these nodes can't register anything new ("Node name … is reserved by node …"). ` +
+      'Then remove the old entry of each node, and its agent registers again within a minute: ' +
+      `PUT /v1/catalog/deregister with {"Node":"${first.name}"}. ` +
+      'Or start the agent with its previous ID before the restore (`node_id`).',
+  );
 }
 
 /** A session without a time to live ends with its node or by hand only, so a lock of it comes back for good. */
-function locks({ facts }: SnapshotReport, { sessions }: LiveView): RestorePlanItem[] {
-  if (sessions === undefined) return [];
+function* locks({ facts }: SnapshotReport, { sessions }: LiveView): Iterable<RestorePlanItem> {
+  if (sessions === undefined) return;
   const held = listOf(facts, 'endlessLocks')
     .map(pairOf)
     .filter(([session]) => !sessions.has(session));
   const [first] = held;
-  if (first === undefined) return [];
-  return [
-    {
-      severity: 'warning',
-      code: 'consul.locks',
-      title: 'Some restored locks belong to sessions that have ended',
-      detail:
-        `${namesText(held.map(([session, key]) => `${key} (session ${session})`))}. ` +
-        'They never expire. After the restore, destroy these sessions with ' +
-        `PUT /v1/session/destroy/${first[0]}.`,
-    },
-  ];
+  if (first === undefined) return;
+  yield warning(
+    'consul.locks',
+    'Some restored locks belong to sessions that have ended',
+    `${someText(held.map(([session, key]) => `${key} (session ${session})`))}. ` +
+      'They never expire. After the restore, destroy these sessions with ' +
+      `PUT /v1/session/destroy/${first[0]}.`,
+  );
 }
 
 /** hashicorp/consul#4212. */
-function services(content: SnapshotReport, live: LiveView): RestorePlanItem[] {
+function* services(content: SnapshotReport, live: LiveView): Iterable<RestorePlanItem> {
   const leaving = leavingServices(content, live);
-  if (leaving.length === 0) return [];
-  return [
-    {
-      severity: 'info',
-      code: 'consul.servicesLeave',
-      title: 'Some restored services no longer have an agent, and disappear within minutes',
-      detail:
-        `${namesText(leaving)}. Agents remove services that they do not know: ` +
-        'to keep these services, register them with their agents again.',
-    },
-  ];
+  if (leaving.length === 0) return;
+  yield info(
+    'consul.servicesLeave',
+    'Some restored services no longer have an agent, and disappear within minutes',
+    `${someText(leaving)}. Agents remove services that they do not know: ` +
+      'to keep these services, register them with their agents again.',
+  );
 }
 
 /** `<id> <name>`: only the name may hold blanks. */
@@ -160,7 +156,7 @@ export async function sendRestore(
   const told = (bytes: number, whole: boolean) => {
     sent = bytes;
     handedOver = whole;
-    const total = size === undefined ? {} : { total: size };
+    const total = defined({ total: size });
     context.progress(
       whole
         ? { phase: 'Waiting for the leader to apply the snapshot' }
@@ -186,7 +182,7 @@ function explained(client: ConsulClient, error: unknown, at: Circumstances): unk
   if (error instanceof HttpStatusError) return refusal(client, error);
   if (!at.handedOver) {
     throwIfCancelled(at.signal);
-    if (at.sent === 0 || !isConnectionEnd(error)) return error;
+    if (at.sent === 0 || !hasCode(error, /^http\.(reset|cut)$/)) return error;
     return consulErrors.restoreNotSent({
       message: `${where} closed the connection after ${at.sent} bytes of the snapshot.`,
       next: 'The cluster did not get the complete snapshot and is unchanged. Check that the token has acl = "write", and that no proxy in between limits the size of a request; then try again.',
@@ -220,8 +216,4 @@ function refusal(client: ConsulClient, failure: HttpStatusError): ClusterBackupE
     message: `${where} failed while it applied the snapshot (status ${failure.status}: ${said}).`,
     cause: failure,
   });
-}
-
-function isConnectionEnd(error: unknown): boolean {
-  return isClusterBackupError(error) && ['http.reset', 'http.cut'].includes(error.code);
 }

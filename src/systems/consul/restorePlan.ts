@@ -1,13 +1,14 @@
 import type { RestorePlanItem } from '../../core/plan';
+import { blocker, info, warning } from '../../core/planLines';
 import type { RunContext, SnapshotReport } from '../../core/ports';
-import { namesText, snapshotRemarks } from './snapshot/report';
+import { counted, someText } from '../../text/figures';
+import { snapshotRemarks } from './snapshot/report';
 import { isEnterpriseType, typesUnknownTo } from './snapshot/recordTypes';
 import { unlessDenied, type ConsulClient } from './http';
 import { readTokenView, type TokenView } from './inventory';
 import { readLiveView, returningItems, type LiveView } from './restore';
 import { readSettledStatus, type ConsulStatus } from './status';
 import { caRootsSchema } from './wire';
-import { counted } from '../../text/figures';
 
 /** The CA of the service mesh as a running cluster shows it. */
 export interface CaView {
@@ -65,12 +66,12 @@ function health(status: ConsulStatus): RestorePlanItem[] {
   const code = 'consul.health';
   if (status.health === 'noLeader') {
     const detail = `Only a leader can restore. ${status.reason ?? ''}`.trim();
-    return [{ severity: 'blocker', code, title: 'The cluster has no leader', detail }];
+    return [blocker(code, 'The cluster has no leader', detail)];
   }
   if (status.health === 'degraded') {
     const detail =
       `${status.reason ?? ''} A server that fails during a restore may leave the cluster without its data.`.trim();
-    return [{ severity: 'warning', code, title: 'The cluster is degraded', detail }];
+    return [warning(code, 'The cluster is degraded', detail)];
   }
   if (status.healthView !== 'seen') {
     const why =
@@ -79,9 +80,9 @@ function health(status: ConsulStatus): RestorePlanItem[] {
         : 'The leader is new and has not checked its servers yet.';
     const title = 'It is not known whether the cluster is stable';
     const detail = `${why} Check that all servers are alive.`;
-    return [{ severity: 'warning', code, title, detail }];
+    return [warning(code, title, detail)];
   }
-  return [{ severity: 'info', code, title: 'The cluster is stable' }];
+  return [info(code, 'The cluster is stable')];
 }
 
 function recordTypes(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
@@ -91,46 +92,45 @@ function recordTypes(content: SnapshotReport, status: ConsulStatus): RestorePlan
     const title = "The cluster's version is not known";
     const detail =
       'The token lacks agent = "read". Consul supports a restore between servers of one version.';
-    return [{ severity: 'warning', code: 'consul.version', title, detail }];
+    return [warning('consul.version', title, detail)];
   }
   const unknown = typesUnknownTo(version, names);
   const enterprise = unknown.filter(isEnterpriseType);
   const newer = unknown.filter((name) => !isEnterpriseType(name));
   const items: RestorePlanItem[] = [];
   if (enterprise.length > 0) {
-    items.push({
-      severity: 'blocker',
-      code: 'consul.enterprise',
-      title: 'The backup is from Consul Enterprise, the cluster is not',
-      detail: `Consul ${version} does not accept these records: ${enterprise.join(', ')}.`,
-    });
+    items.push(
+      blocker(
+        'consul.enterprise',
+        'The backup is from Consul Enterprise, the cluster is not',
+        `Consul ${version} does not accept these records: ${enterprise.join(', ')}.`,
+      ),
+    );
   }
   if (newer.length > 0) {
-    items.push({
-      severity: 'blocker',
-      code: 'consul.unknownTypes',
-      title: `Consul ${version} does not know record types of the backup`,
-      detail: `It would stop at ${newer.join(', ')}. Restore into the Consul version that made the backup.`,
-    });
+    items.push(
+      blocker(
+        'consul.unknownTypes',
+        `Consul ${version} does not know record types of the backup`,
+        `It would stop at ${newer.join(', ')}. Restore into the Consul version that made the backup.`,
+      ),
+    );
   }
   if (items.length > 0) return items;
   const title = `Consul ${version} knows every record type of the backup`;
   const detail = 'Consul supports a restore between servers of one version.';
-  return [{ severity: 'info', code: 'consul.version', title, detail }];
+  return [info('consul.version', title, detail)];
 }
 
-function datacenter(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
+function* datacenter(content: SnapshotReport, status: ConsulStatus): Iterable<RestorePlanItem> {
   const from = content.facts['datacenter'];
-  if (typeof from !== 'string' || status.datacenter === undefined) return [];
-  if (from === status.datacenter) return [];
-  return [
-    {
-      severity: 'warning',
-      code: 'consul.datacenter',
-      title: `The backup is from datacenter "${from}", the cluster is "${status.datacenter}"`,
-      detail: 'Nodes and services keep the datacenter they were registered in.',
-    },
-  ];
+  if (typeof from !== 'string' || status.datacenter === undefined) return;
+  if (from === status.datacenter) return;
+  yield warning(
+    'consul.datacenter',
+    `The backup is from datacenter "${from}", the cluster is "${status.datacenter}"`,
+    'Nodes and services keep the datacenter they were registered in.',
+  );
 }
 
 function servers(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
@@ -144,24 +144,21 @@ function servers(content: SnapshotReport, status: ConsulStatus): RestorePlanItem
   ) {
     const addresses = content.servers.map(({ address }) => address);
     return [
-      {
-        severity: 'warning',
-        code: 'consul.otherServers',
-        title: 'The backup is from another cluster, or from this one before it was rebuilt',
-        detail:
-          `It was made on ${counted(then, 'server')} at ${namesText(addresses)}; none of them belongs to this cluster. ` +
+      warning(
+        'consul.otherServers',
+        'The backup is from another cluster, or from this one before it was rebuilt',
+        `It was made on ${counted(then, 'server')} at ${someText(addresses)}; none of them belongs to this cluster. ` +
           'Make sure that this is the right backup.',
-      },
+      ),
     ];
   }
   if (then === 0 || now === 0 || then === now) return [];
   return [
-    {
-      severity: 'info',
-      code: 'consul.servers',
-      title: `The backup is from ${counted(then, 'server')}, the cluster has ${now}`,
-      detail: 'A restore does not change the servers of the cluster.',
-    },
+    info(
+      'consul.servers',
+      `The backup is from ${counted(then, 'server')}, the cluster has ${now}`,
+      'A restore does not change the servers of the cluster.',
+    ),
   ];
 }
 
@@ -171,7 +168,7 @@ function tokens(content: SnapshotReport, token: TokenView): RestorePlanItem[] {
     if (there === 0) return [];
     const title = 'The backup has ACL tokens, but the cluster runs without ACLs';
     const detail = 'They are restored, but have no effect until ACLs are enabled.';
-    return [{ severity: 'info', code: 'consul.tokensAsleep', title, detail }];
+    return [info('consul.tokensAsleep', title, detail)];
   }
   const accessors = content.facts['aclTokenAccessors'];
   const stays =
@@ -180,24 +177,21 @@ function tokens(content: SnapshotReport, token: TokenView): RestorePlanItem[] {
     'Tokens and policies created since then are removed. Those deleted since then become valid again. ';
   if (stays) {
     return [
-      {
-        severity: 'info',
-        code: 'consul.tokensStay',
-        title: 'The ACL tokens are replaced by those in the backup, which include the one in use',
-        detail: detail.trim(),
-      },
+      info(
+        'consul.tokensStay',
+        'The ACL tokens are replaced by those in the backup, which include the one in use',
+        detail.trim(),
+      ),
     ];
   }
   return [
-    {
-      severity: 'warning',
-      code: 'consul.tokensReturn',
-      title:
-        there === 0
-          ? 'The backup has no ACL tokens. The token in use may stop working'
-          : 'The ACL tokens are replaced by those in the backup. The token in use may stop working',
-      detail: `${detail}To check the restore, you need a token that is in the backup.`,
-    },
+    warning(
+      'consul.tokensReturn',
+      there === 0
+        ? 'The backup has no ACL tokens. The token in use may stop working'
+        : 'The ACL tokens are replaced by those in the backup. The token in use may stop working',
+      `${detail}To check the restore, you need a token that is in the backup.`,
+    ),
   ];
 }
 
@@ -209,21 +203,21 @@ function authority(content: SnapshotReport, ca: CaView | undefined): RestorePlan
     if (ca === undefined) return [];
     const title = 'The backup has no service mesh CA, but the cluster has one';
     const detail = 'The cluster makes a new CA afterwards: proxies need new certificates.';
-    return [{ severity: 'warning', code, title, detail }];
+    return [warning(code, title, detail)];
   }
   if (ca === undefined) {
     const title = 'The backup has a service mesh CA, but none is visible in the cluster';
-    return [{ severity: 'info', code, title }];
+    return [info(code, title)];
   }
   if (typeof clusterId === 'string' && clusterId !== ca.clusterId) {
     const title = "The cluster's CA is replaced by that of another cluster";
     const detail = `Trust domain ${ca.clusterId} becomes ${clusterId}: certificates in use are no longer trusted.`;
-    return [{ severity: 'warning', code, title, detail }];
+    return [warning(code, title, detail)];
   }
   if (typeof activeRoot === 'string' && activeRoot !== ca.activeRoot) {
     const title = 'The CA goes back to an older root certificate';
     const detail = 'Certificates signed by the current root are no longer trusted.';
-    return [{ severity: 'warning', code, title, detail }];
+    return [warning(code, title, detail)];
   }
-  return [{ severity: 'info', code, title: 'The service mesh CA stays the same' }];
+  return [info(code, 'The service mesh CA stays the same')];
 }

@@ -1,12 +1,13 @@
 import * as z from 'zod';
+import { messageOf } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
-import { RUN_LABEL, remove } from '../shared/docker/cluster/helperContainers';
-import { createdSchema } from '../shared/docker/cluster/wire';
+import { remove, RUN_LABEL } from '../shared/docker/cluster/helperContainers';
+import { createdSchema, imagesSchema } from '../shared/docker/cluster/wire';
 import { openEngine } from '../shared/docker/engine/client';
 import { Demultiplexer } from '../shared/docker/engine/demultiplex';
 import type { DockerEngine } from '../shared/docker/engine/engine';
-import { isStatus } from '../shared/docker/engine/errors';
-import { dockerConnectionFields } from '../shared/docker/engine/fields';
+import { isFound, isStatus } from '../shared/docker/engine/errors';
+import { parseDockerConnection } from '../shared/docker/engine/fields';
 import { resolveTarget } from '../shared/docker/engine/target';
 import type { Environment } from '../shared/docker/engine/target';
 import { lastWords, noAnswer, WHILE_HELD } from '../shared/scratchProgram';
@@ -24,13 +25,6 @@ const OWN_REPOSITORY = '1.16';
 /** What the maker's images say of themselves (hashicorp/consul Dockerfile). */
 const VERSION_LABEL = 'org.opencontainers.image.version';
 
-const connectionSchema = z.object(dockerConnectionFields);
-const imagesSchema = z.array(
-  z.looseObject({
-    RepoTags: z.array(z.string()).nullish(),
-    Labels: z.record(z.string(), z.string()).nullish(),
-  }),
-);
 const startedSchema = z.looseObject({
   NetworkSettings: z.looseObject({
     Ports: z.record(z.string(), z.array(z.looseObject({ HostPort: z.string() })).nullable()),
@@ -94,11 +88,9 @@ export async function startContainer(
         if (!isStatus(error, 409)) throw error;
       });
       const late = AbortSignal.timeout(MUST);
-      await noAnswer(
-        () => isGone(engine, path, late),
-        () => undefined,
-        late,
-      );
+      const request = { purpose: 'check that a container is removed', signal: late };
+      const isGone = async () => !(await isFound(engine.json(`${path}/json`, request)));
+      await noAnswer(isGone, () => undefined, late);
       await engine.close();
     };
     try {
@@ -140,24 +132,14 @@ async function held(engine: DockerEngine, path: string): Promise<ScratchProgram[
   return () => (isOver ? { words: lastWords(said), isMissing: false } : undefined);
 }
 
-async function isGone(engine: DockerEngine, path: string, signal: AbortSignal): Promise<boolean> {
-  try {
-    await engine.json(`${path}/json`, { purpose: 'check that a container is removed', signal });
-    return false;
-  } catch (error) {
-    if (isStatus(error, 404)) return true;
-    throw error;
-  }
-}
-
 /** The engine of Docker's own command, where it is one of this machine: a far one is never asked for anything. */
 async function ownEngine(env: Environment, signal: AbortSignal): Promise<DockerEngine> {
   const none = (why: string) =>
     consulErrors.noScratch({
       message: `${NO_PROGRAM}, nor a Docker engine of this machine: ${why}`,
     });
-  const target = await resolveTarget(connectionSchema.parse({}), env).catch((error: unknown) => {
-    throw none(wordsOf(error));
+  const target = await resolveTarget(parseDockerConnection({}), env).catch((error: unknown) => {
+    throw none(messageOf(error));
   });
   if (target.host.kind !== 'socket') {
     throw none(
@@ -171,12 +153,8 @@ async function ownEngine(env: Environment, signal: AbortSignal): Promise<DockerE
   } catch (error) {
     await engine.close();
     if (signal.aborted) throw error;
-    throw none(wordsOf(error));
+    throw none(messageOf(error));
   }
-}
-
-function wordsOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /** The oldest that is not older than the backup's. */

@@ -3,9 +3,10 @@ import * as z from 'zod';
 import { defined } from '../../core/defined';
 import { pathName } from '../../core/contents/pathName';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../../core/errors';
-import type { ItemSelector, RestoreChoices, ChangeResult } from '../../core/model';
+import type { ChangeResult, ItemSelector, RestoreChoices } from '../../core/model';
 import type { PlannedChange } from '../../core/plan';
-import type { ItemisedPlan, ItemisedRequest, RunContext } from '../../core/ports';
+import { applying, info, warning } from '../../core/planLines';
+import type { ItemisedAdapter, ItemisedPlan, ItemisedRequest, RunContext } from '../../core/ports';
 import { counted } from '../../text/figures';
 import { HttpStatusError } from '../shared/http';
 import { differingFields } from './differences';
@@ -75,37 +76,25 @@ export class TakeBack {
     const policies = changes.filter(({ id, action }) => isPolicy(id) && action === 'create');
     return {
       changes,
-      items: [
-        {
-          severity: 'info',
-          code: 'consul.rest',
-          title: 'Everything else in the cluster stays as it is',
-          detail: 'Keys in a folder are kept, too, if they are not in the backup.',
-        },
-        ...(policies.length === 0
-          ? []
-          : [
-              {
-                severity: 'warning' as const,
-                code: 'consul.policyId',
-                title: `${counted(policies.length, 'ACL policy', 'ACL policies')} will get a new ID`,
-                detail: 'Assign the policy to its tokens and roles again.',
-              },
-            ]),
-      ],
+      items: applying(
+        info(
+          'consul.rest',
+          'Everything else in the cluster stays as it is',
+          'Keys in a folder are kept, too, if they are not in the backup.',
+        ),
+        policies.length !== 0 &&
+          warning(
+            'consul.policyId',
+            `${counted(policies.length, 'ACL policy', 'ACL policies')} will get a new ID`,
+            'Assign the policy to its tokens and roles again.',
+          ),
+      ),
     };
   }
 
   /** What the plan said, once all of the backup has been read and checked. */
   async apply(
-    {
-      choices,
-      stream,
-      changes,
-    }: ItemisedRequest & {
-      stream: Readable;
-      changes: readonly PlannedChange[];
-    },
+    { choices, stream, changes }: Parameters<ItemisedAdapter['applyChanges']>[0],
     context: RunContext,
   ): Promise<ChangeResult[]> {
     const things = await this.#find(stream, choices.only ?? []);

@@ -1,5 +1,12 @@
 import * as z from 'zod';
 
+/** Go writes an empty list as null. */
+const list = <T extends z.ZodType>(item: T) =>
+  z
+    .array(item)
+    .nullable()
+    .transform((items) => items ?? []);
+
 /** `GET /v1/agent/self`: of the agent that is asked, which may be a client. */
 export const agentSelfSchema = z.object({
   Config: z.object({
@@ -14,10 +21,7 @@ export const agentSelfSchema = z.object({
 export const leaderSchema = z.string();
 
 /** `GET /v1/status/peers`: `ip:port` of the Raft peers. Null before there are any. */
-export const peersSchema = z
-  .array(z.string())
-  .nullable()
-  .transform((peers) => peers ?? []);
+export const peersSchema = list(z.string());
 
 /** `GET /v1/catalog/datacenters`. */
 export const datacentersSchema = z.array(z.string());
@@ -26,40 +30,34 @@ export const datacentersSchema = z.array(z.string());
 export const autopilotHealthSchema = z.object({
   Healthy: z.boolean(),
   FailureTolerance: z.number().optional(),
-  Servers: z
-    .array(
-      z.object({
-        ID: z.string(),
-        Name: z.string(),
-        Address: z.string().default(''),
-        SerfStatus: z.string().default(''),
-        Version: z.string().default(''),
-        Leader: z.boolean(),
-        LastIndex: z.number().optional(),
-        Healthy: z.boolean(),
-        Voter: z.boolean(),
-      }),
-    )
-    .nullable()
-    .transform((servers) => servers ?? []),
+  Servers: list(
+    z.object({
+      ID: z.string(),
+      Name: z.string(),
+      Address: z.string().default(''),
+      SerfStatus: z.string().default(''),
+      Version: z.string().default(''),
+      Leader: z.boolean(),
+      LastIndex: z.number().optional(),
+      Healthy: z.boolean(),
+      Voter: z.boolean(),
+    }),
+  ),
 });
 
 export type AutopilotHealth = z.infer<typeof autopilotHealthSchema>;
 
 /** `GET /v1/operator/raft/configuration`. */
 export const raftConfigurationSchema = z.object({
-  Servers: z
-    .array(
-      z.object({
-        ID: z.string(),
-        Node: z.string(),
-        Address: z.string(),
-        Leader: z.boolean(),
-        Voter: z.boolean(),
-      }),
-    )
-    .nullable()
-    .transform((servers) => servers ?? []),
+  Servers: list(
+    z.object({
+      ID: z.string(),
+      Node: z.string(),
+      Address: z.string(),
+      Leader: z.boolean(),
+      Voter: z.boolean(),
+    }),
+  ),
 });
 
 /** `GET /v1/connect/ca/roots`. */
@@ -85,10 +83,7 @@ export const nodesSchema = z.array(z.object({ ID: z.string().default(''), Node: 
 export const keyValuesSchema = z.array(z.object({ Key: z.string(), Value: z.string().nullish() }));
 
 /** `GET /v1/session/list`. */
-export const sessionsSchema = z
-  .array(z.object({ ID: z.string() }))
-  .nullable()
-  .transform((sessions) => sessions ?? []);
+export const sessionsSchema = list(z.object({ ID: z.string() }));
 
 /** `GET /v1/catalog/services`: tags by service name. */
 export const servicesSchema = z.record(z.string(), z.unknown());

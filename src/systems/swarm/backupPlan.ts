@@ -5,19 +5,19 @@ import { unknownDumps } from './dumps/commands';
 import type { Definition, SwarmManifest } from './archive/layout';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
-import { nodeOf, readDefinitions, type ClusterDefinitions, newerManager } from './definitions';
+import { newerManager, nodeOf, readDefinitions, type ClusterDefinitions } from './definitions';
 import { swarmErrors } from '../shared/docker/cluster/errors';
 import { heldServices } from '../shared/docker/cluster/heldServices';
 import { excluded, isExcluded, leftNotes, missingVolumes, unreached, unread } from './leftOut';
-import { isAutolocked, manifestHead, volumeEntry, stackFiles } from './manifest';
+import { isAutolocked, manifestHead, stackFiles, volumeEntry } from './manifest';
 import { AUTOLOCK, raftNote } from './raftState';
 import { unnamedMounts } from './unnamedVolumes';
 import { liveGroups, pauseGroups, type VolumeGroup } from './pause/groups';
 import { pauseRules, type PauseRules } from './pause/neverPaused';
 import {
+  servicesOf,
   unreadableVolumes,
   volumeSizes,
-  servicesOf,
   type EngineOf,
   type VolumeSize,
 } from './volumes';
@@ -25,7 +25,7 @@ import { choose, partsOf, type Part } from './scope';
 import { planServiceParts, type ServiceParts } from './services';
 import { nodeSchema } from '../shared/docker/cluster/wire';
 import type { SwarmConnections } from './connections';
-import { sharedHostNames, saysLeaderless } from '../shared/docker/cluster/nodes';
+import { saysLeaderless, sharedHostNames } from '../shared/docker/cluster/nodes';
 
 /** Seconds that the sizes of volumes may take; nothing waits for them. */
 const SIZES = 30;
@@ -125,15 +125,10 @@ export async function planBackup(
       ? Promise.resolve(new Map<string, VolumeSize>())
       : volumeSizes(reached, cluster.nodes, SIZES, signal).catch(() => new Map());
   if (raft === undefined) void sizes.then((known) => (size = sumOf(volumes, known)));
+  const { name } = connections.cluster;
   return {
     manifest: {
-      ...(await manifestHead(
-        connections.cluster.name,
-        reached,
-        cluster.definitions,
-        clock,
-        signal,
-      )),
+      ...(await manifestHead(name, reached, cluster.definitions, clock, signal)),
       mode,
       parts: parts.filter((part) => !isUnused(part, more)),
       ...defined({ only: chosen.only }),

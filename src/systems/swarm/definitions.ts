@@ -7,14 +7,15 @@ import { nodeNames } from '../shared/docker/cluster/nodes';
 import {
   listSchema,
   nodeSchema,
+  nodesSchema,
   objectSchema,
   serviceSchema,
   volumesSchema,
 } from '../shared/docker/cluster/wire';
 import { isOlder } from '../shared/docker/engine/apiText';
 import type { DockerEngine } from '../shared/docker/engine/engine';
-import { dockerErrors, isStatus } from '../shared/docker/engine/errors';
-import { listAt, objectAt, textAt } from './archive/jsonValues';
+import { dockerErrors, unlessNotFound } from '../shared/docker/engine/errors';
+import { byCode, listAt, objectAt, textAt } from './archive/jsonValues';
 import {
   DEFINITION_KINDS,
   definitionId,
@@ -69,7 +70,7 @@ function isUsualIngress(network: Value, swarm: Value): boolean {
   const pools = listAt(swarm, 'DefaultAddrPool').flatMap((pool) =>
     typeof pool === 'string' ? [pool.split('/')[0]] : [],
   );
-  return listAt(objectAt(network, 'IPAM'), 'Config').every((config) => {
+  return listAt(network, 'IPAM', 'Config').every((config) => {
     const subnet = textAt(config, 'Subnet') ?? '';
     return USUAL_SUBNETS.includes(subnet) || pools.includes(subnet.split('/')[0]);
   });
@@ -133,7 +134,7 @@ export async function readDefinitions(
     ...onceEach(volumes),
   ];
   const order = (kind: DefinitionKind) => DEFINITION_KINDS.indexOf(kind);
-  definitions.sort((a, b) => order(a.kind) - order(b.kind) || compare(a.id, b.id));
+  definitions.sort((a, b) => order(a.kind) - order(b.kind) || byCode(a.id, b.id));
   const networks = shared?.networks ?? [];
   return { definitions, nodes, networks, swarm: shared !== undefined };
 }
@@ -146,7 +147,7 @@ export function nodeOf(engine: NodeEngine, nodes: ReadonlyMap<string, string>): 
 /** A volume of the cluster (CSI) is in the list of every manager; it stays with the first node by name. */
 function onceEach(volumes: readonly Definition[]): Definition[] {
   const seen = new Set<unknown>();
-  const inOrder = [...volumes].sort((a, b) => compare(a.id, b.id));
+  const inOrder = [...volumes].sort((a, b) => byCode(a.id, b.id));
   return inOrder.filter(({ value }) => {
     const id = (value.ClusterVolume as Value | null | undefined)?.ID;
     if (id === undefined) return true;
@@ -179,7 +180,7 @@ async function readShared(engine: DockerEngine, signal: AbortSignal) {
     list('/services', 'list its services', isOlder(api, PLUGIN_API) ? {} : runtimes),
   ]);
   const unlisted = await unlistedNetworks(engine, services, networks, signal);
-  const nodes = nodeNames(z.array(nodeSchema).parse(nodeList));
+  const nodes = nodeNames(nodesSchema.parse(nodeList));
   const specOf = ({ Spec }: Value) => (Spec ?? {}) as Value;
   const named = (kind: DefinitionKind, values: Value[]) =>
     values.map((value) => define(kind, text(specOf(value).Name), value, specOf(value).Labels));
@@ -220,16 +221,12 @@ async function unlistedNetworks(
   const found = await Promise.all(
     [...new Set(wanted)].map(async (id) => {
       const request = { purpose: 'describe a network', signal };
-      try {
-        return [await engine.json(`/networks/${encodeURIComponent(id)}`, request, objectSchema)];
-      } catch (error) {
-        // It went away a moment ago: the service then names what nobody knows any more.
-        if (isStatus(error, 404)) return [];
-        throw error;
-      }
+      const path = `/networks/${encodeURIComponent(id)}`;
+      // It may have gone a moment ago: the service then names what nobody knows any more.
+      return unlessNotFound(engine.json(path, request, objectSchema));
     }),
   );
-  return unique(found.flat());
+  return unique(found.filter((network) => network !== undefined));
 }
 
 function isPredefined(value: Value): boolean {
@@ -282,10 +279,6 @@ function unique(networks: Value[]): Value[] {
 
 function text(value: unknown): string {
   return z.string().min(1).parse(value);
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 /** A manager of the swarm that is newer than the one that is asked, in words; undefined where there is none. */

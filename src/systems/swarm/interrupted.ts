@@ -1,4 +1,4 @@
-import { isCancellation } from '../../core/errors';
+import { isCancellation, messageOf } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
 import { readJournals } from '../shared/docker/cluster/journal';
 import {
@@ -47,8 +47,7 @@ export async function resumeRuns(
     said.push(...(await resumeLeft(left, context)));
   } catch (error) {
     if (signal.aborted || isCancellation(error)) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
-    log.warn(`It is not known whether a backup left containers paused: ${reason}`);
+    log.warn(`It is not known whether a backup left containers paused: ${messageOf(error)}`);
   }
   return [...said, ...(await resumeHere(connections, context))];
 }

@@ -16,13 +16,7 @@ import type { Left, LeftOut } from './archive/layout';
 /** Volumes that are known, wanted, and could not be read. */
 export function unread(failed: ReadonlyMap<Definition, Error>): LeftOut {
   return {
-    left: [...failed].map(([{ name, node }, { message }]) => ({
-      kind: 'volume',
-      name,
-      ...defined({ node }),
-      reason: 'notKept',
-      message,
-    })),
+    left: [...failed].map(([volume, { message }]) => leftVolume(volume, 'notKept', message)),
     incomplete: [...failed.keys()].map(({ id }) => id),
   };
 }
@@ -30,16 +24,11 @@ export function unread(failed: ReadonlyMap<Definition, Error>): LeftOut {
 /** Volumes that the configuration leaves out. */
 export function excluded(volumes: readonly Definition[]): LeftOut {
   const message = 'The configuration leaves it out (`excludeVolumes`).';
-  return {
-    left: volumes.map(({ name, node }) => ({
-      kind: 'volume',
-      name,
-      ...defined({ node }),
-      reason: 'notChosen',
-      message,
-    })),
-    incomplete: [],
-  };
+  return { left: volumes.map((one) => leftVolume(one, 'notChosen', message)), incomplete: [] };
+}
+
+function leftVolume({ name, node }: Definition, reason: Left['reason'], message: string): Left {
+  return { kind: 'volume', name, ...defined({ node }), reason, message };
 }
 
 /** Tells whether `excludeVolumes` names a volume: by its name or as `node/name`; `*` stands for any text. */

@@ -1,7 +1,7 @@
 import { defined } from '../../core/defined';
 import type { Clock } from '../../core/ports';
 import { VERSION } from '../../core/version';
-import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
+import type { ReachedEngines } from '../shared/docker/cluster/engines';
 import { swarmSchema, type SwarmService } from '../shared/docker/cluster/wire';
 import { composeOf } from './archive/compose/composeOf';
 import { volumeFolder, type Definition, type SwarmManifest } from './archive/layout';
@@ -36,27 +36,20 @@ export async function manifestHead(
 ): Promise<
   Pick<SwarmManifest, 'format' | 'version' | 'created' | 'by' | 'cluster' | 'engine' | 'swarm'>
 > {
-  const { main } = reached;
+  const { engine, node, info } = reached.main;
   return {
     format: 'cluster-backup/swarm',
     version: 1,
     created: clock.now().toISOString(),
     by: VERSION,
     cluster,
-    engine: await engineEntry(main, signal),
+    engine: {
+      name: node,
+      version: info.ServerVersion ?? 'unknown',
+      apiVersion: await engine.apiVersion(signal),
+      ...defined({ os: info.OSType, architecture: info.Architecture }),
+    },
     ...swarmEntry(all),
-  };
-}
-
-async function engineEntry(
-  { engine, node, info }: NodeEngine,
-  signal: AbortSignal,
-): Promise<SwarmManifest['engine']> {
-  return {
-    name: node,
-    version: info.ServerVersion ?? 'unknown',
-    apiVersion: await engine.apiVersion(signal),
-    ...defined({ os: info.OSType, architecture: info.Architecture }),
   };
 }
 

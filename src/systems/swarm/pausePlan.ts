@@ -1,5 +1,6 @@
 import type { BackupScope } from '../../core/model';
 import type { PlanLine } from '../../core/plan';
+import { info, warning } from '../../core/planLines';
 import type { ReachedEngines } from '../shared/docker/cluster/engines';
 import { rulesOf, volumesOf } from './backupPlan';
 import type { SwarmConnections } from './connections';
@@ -40,19 +41,17 @@ function lineOf(
   const running = users.filter(({ isRunning }) => isRunning);
   const why = live ?? whyTooLong(volumes, running, sizes, limit);
   if (why !== undefined) {
-    return {
-      severity: 'warning',
-      code: 'swarm.readLive',
-      title: `Read while containers are running: ${groupText(volumes)}`,
-      detail: why,
-    };
+    return warning(
+      'swarm.readLive',
+      `Read while containers are running: ${groupText(volumes)}`,
+      why,
+    );
   }
   const unknown = volumes.filter(({ id }) => !sizes.has(id));
   if (running.length === 0 || unknown.length === 0) return undefined;
-  return {
-    severity: 'info',
-    code: 'swarm.sizeUnknown',
-    title: `The engine did not report the size in time: ${groupText(unknown)}`,
-    detail: `If reading takes longer than ${limit} s, containers are running meanwhile.`,
-  };
+  return info(
+    'swarm.sizeUnknown',
+    `The engine did not report the size in time: ${groupText(unknown)}`,
+    `If reading takes longer than ${limit} s, containers are running meanwhile.`,
+  );
 }

@@ -1,4 +1,5 @@
 import type { PlanLine } from '../../core/plan';
+import { warning } from '../../core/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../core/ports';
 import { readCluster } from './backupPlan';
 import type { SwarmConnections } from './connections';
@@ -42,17 +43,18 @@ export async function planLines(
     ];
     for (const { name, message } of left) {
       const title = `The dump ${name} will not be in the backup`;
-      items.push({ severity: 'warning', code: 'swarm.dumpLeft', title, detail: message });
+      items.push(warning('swarm.dumpLeft', title, message));
     }
   }
   const files = parts.includes('definitions') ? projectFilesText(definitions) : undefined;
   if (files !== undefined && encryption?.kind === 'none') {
-    items.push({
-      severity: 'warning',
-      code: 'swarm.plainFiles',
-      title: 'The backup contains configuration files, and is not encrypted',
-      detail: `${files} Encrypt the backups of this cluster if there are passwords in these files.`,
-    });
+    items.push(
+      warning(
+        'swarm.plainFiles',
+        'The backup contains configuration files, and is not encrypted',
+        `${files} Encrypt the backups of this cluster if there are passwords in these files.`,
+      ),
+    );
   }
   if (mode === 'consistent' && parts.includes('volumes')) {
     const options = { patience, signal };

@@ -8,7 +8,8 @@ import { pipeline } from 'node:stream/promises';
 import { pack, type Pack } from 'tar-stream';
 import * as z from 'zod';
 import { defined } from '../../core/defined';
-import { throwIfCancelled } from '../../core/errors';
+import { messageOf, throwIfCancelled } from '../../core/errors';
+import { asError } from '../../core/failures';
 import type { BackupSource, RunContext } from '../../core/ports';
 import { VERSION } from '../../core/version';
 import { swarmErrors } from '../shared/docker/cluster/errors';
@@ -75,9 +76,8 @@ async function readRaftFacts(folder: string): Promise<RaftFacts> {
     };
   } catch (cause) {
     if (cause instanceof Error && cause.name === 'ClusterBackupError') throw cause;
-    const reason = cause instanceof Error ? cause.message : String(cause);
     throw swarmErrors.noRaftState({
-      message: `${folder} contains no Raft state of a manager: ${reason}.`,
+      message: `${folder} contains no Raft state of a manager: ${messageOf(cause)}.`,
       cause,
     });
   }
@@ -115,7 +115,7 @@ function packFolder(folder: string, signal: AbortSignal): Readable {
   const tar = pack();
   addFolder(tar, folder, '.', signal).then(
     () => tar.finalize(),
-    (error: unknown) => tar.destroy(error instanceof Error ? error : new Error(String(error))),
+    (error: unknown) => tar.destroy(asError(error)),
   );
   return tar as unknown as Readable;
 }

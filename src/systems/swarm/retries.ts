@@ -26,12 +26,11 @@ export function isFinal(error: unknown): boolean {
 /**
  * Does something for each of them, and for those in trouble again for a while.
  *
- * @param begin called before each time; gives what is done then
  * @returns what it could not be done for in the end, and why
  */
 export async function tryEach<T>(
   items: readonly T[],
-  begin: () => (item: T) => Promise<void>,
+  action: (item: T) => Promise<void>,
   pauses: readonly number[],
   { signal, progress }: RunContext,
 ): Promise<Map<T, ClusterBackupError>> {
@@ -47,7 +46,6 @@ export async function tryEach<T>(
       progress({ phase: `Waiting: ${[...failed.values()][0]?.message ?? ''}` });
       await pauseFor(pause, signal);
     }
-    const action = begin();
     for (const item of left) {
       try {
         await action(item);

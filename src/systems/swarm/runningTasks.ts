@@ -1,36 +1,9 @@
-import * as z from 'zod';
 import type { ReachedEngines } from '../shared/docker/cluster/engines';
+import { tasksSchema } from '../shared/docker/cluster/wire';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { textAt } from './archive/jsonValues';
 import type { Definition } from './archive/layout';
 import { containerFacts } from './containers/facts';
-
-const taskSchema = z.looseObject({
-  ServiceID: z.string().nullish(),
-  NodeID: z.string().nullish(),
-  Status: z
-    .looseObject({
-      State: z.string().nullish(),
-      ContainerStatus: z.looseObject({ ContainerID: z.string().nullish() }).nullish(),
-    })
-    .nullish(),
-  Spec: z
-    .looseObject({
-      ContainerSpec: z
-        .looseObject({
-          Secrets: z
-            .array(
-              z.looseObject({
-                SecretID: z.string().nullish(),
-                File: z.looseObject({ Name: z.string().nullish() }).nullish(),
-              }),
-            )
-            .nullish(),
-        })
-        .nullish(),
-    })
-    .nullish(),
-});
 
 /** A running task of a service. */
 export interface RunningTask {
@@ -73,7 +46,7 @@ export async function runningTasks(
     query: { filters: JSON.stringify({ 'desired-state': ['running'] }) },
     signal,
   };
-  const tasks = (await manager.json('/tasks', request, z.array(taskSchema).nullable())) ?? [];
+  const tasks = await manager.json('/tasks', request, tasksSchema);
   return tasks.flatMap(({ ServiceID, NodeID, Status, Spec }) => {
     const container = Status?.ContainerStatus?.ContainerID;
     if (Status?.State !== 'running' || !container) return [];

@@ -3,7 +3,7 @@ import type { BackupScope, ItemSelector } from '../../core/model';
 import { listText } from '../../text/figures';
 import { swarmErrors } from '../shared/docker/cluster/errors';
 import { serviceSchema } from '../shared/docker/cluster/wire';
-import { objectAt, textAt } from './archive/jsonValues';
+import { textAt } from './archive/jsonValues';
 import type { Definition, DefinitionKind, SwarmManifest } from './archive/layout';
 import { bindNotes, otherMounts } from './containers/facts';
 import { isTransient } from './containers/order';
@@ -37,7 +37,7 @@ export function settingsOf({
   kind,
   value,
 }: Pick<Definition, 'kind' | 'value'>): string | undefined {
-  const from = kind === 'network' ? textAt(objectAt(value, 'ConfigFrom'), 'Network') : undefined;
+  const from = kind === 'network' ? textAt(value, 'ConfigFrom', 'Network') : undefined;
   return from === '' ? undefined : from;
 }
 

@@ -1,5 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { succeeds } from '../../core/failures';
 import type { StartScratch } from '../../core/ports';
 import { swarmErrors } from '../shared/docker/cluster/errors';
 import { openEngine } from '../shared/docker/engine/client';
@@ -46,11 +47,7 @@ export const startScratch: StartScratch = async (options, context) => {
   const connection = { host: `unix://${socket}` };
   try {
     const engine = openEngine(await resolveTarget(swarmConnectionSchema.parse(connection), {}), {});
-    const answers = () =>
-      engine.apiVersion(signal).then(
-        () => true,
-        () => false,
-      );
+    const answers = () => succeeds(engine.apiVersion(signal));
     try {
       const why = await noAnswer(answers, program.ended, signal);
       if (why !== undefined) {

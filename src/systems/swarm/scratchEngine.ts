@@ -1,12 +1,17 @@
 import { tmpdir } from 'node:os';
 import { setInterval } from 'node:timers';
 import * as z from 'zod';
-import { isCancellation } from '../../core/errors';
+import { hasCode, isCancellation } from '../../core/errors';
 import type { Contents, Log, ScratchPlace, StartScratch } from '../../core/ports';
 import { ClusterEngines } from '../shared/docker/cluster/engines';
 import { swarmErrors } from '../shared/docker/cluster/errors';
 import { remove, RUN_LABEL } from '../shared/docker/cluster/helperContainers';
-import { infoSchema, nodeSchema } from '../shared/docker/cluster/wire';
+import {
+  createdSchema,
+  infoSchema,
+  labelledSchema,
+  nodesSchema,
+} from '../shared/docker/cluster/wire';
 import type { EngineInfo } from '../shared/docker/cluster/wire';
 import { openEngine } from '../shared/docker/engine/client';
 import type { DockerEngine } from '../shared/docker/engine/engine';
@@ -31,12 +36,9 @@ const BUILT_IN = ['bridge', 'host', 'none', 'ingress', 'docker_gwbridge'];
 const OF_SSH = ['PATH', 'HOME', 'USERPROFILE', 'SystemRoot', 'SSH_AUTH_SOCK'];
 
 const volumesSchema = z.looseObject({
-  Volumes: z
-    .array(z.looseObject({ Name: z.string(), Labels: z.record(z.string(), z.string()).nullish() }))
-    .nullish(),
+  Volumes: z.array(labelledSchema.extend({ Name: z.string() })).nullish(),
 });
 const networksSchema = z.array(z.looseObject({ Name: z.string() }));
-const idsSchema = z.array(z.looseObject({ Id: z.string() }));
 const clockSchema = z.looseObject({ SystemTime: z.string() });
 
 /**
@@ -82,7 +84,7 @@ export async function startOnEngine(
       const nodes = await engine.json(
         '/nodes',
         { purpose: 'see that its node takes no tasks', signal },
-        z.array(nodeSchema),
+        nodesSchema,
       );
       if (nodes.some(({ Spec }) => Spec.Availability !== 'drain')) {
         throw refused(
@@ -123,7 +125,7 @@ async function refuseCluster(
   try {
     const { all, manager } = await cluster.reach(signal, log, { anyMain: true });
     const request = { purpose: 'list its nodes', signal };
-    const nodes = await manager?.engine.json('/nodes', request, z.array(nodeSchema));
+    const nodes = await manager?.engine.json('/nodes', request, nodesSchema);
     const node = info.Swarm?.NodeID;
     // Machines that were copied from one another share an engine's id.
     const isEngine = all.some((one) => one.info.ID === info.ID && one.info.Name === info.Name);
@@ -134,7 +136,8 @@ async function refuseCluster(
       throw refused(engine, `it belongs to the cluster "${cluster.cluster.name}" itself`);
     }
   } catch (error) {
-    if (signal.aborted || isCancellation(error) || isRefusal(error)) throw error;
+    const isRefusal = hasCode(error, 'swarm.notForDrills');
+    if (signal.aborted || isCancellation(error) || isRefusal) throw error;
     log.warn(
       `"${cluster.cluster.name}" was not asked whether that engine is its own: ${String(error)}`,
     );
@@ -143,17 +146,13 @@ async function refuseCluster(
   }
 }
 
-function isRefusal(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'swarm.notForDrills';
-}
-
 /** What a rehearsal that was cut off has left. Any other swarm is somebody's. */
 async function removeLeft(engine: DockerEngine, info: EngineInfo, log: Log): Promise<void> {
   const signal = AbortSignal.timeout(MUST);
   const isManager = info.Swarm?.ControlAvailable === true;
   const request = { purpose: 'look whose swarm it is', signal };
   const labels = isManager
-    ? (await engine.json('/swarm', request, labelledSchema)).Spec.Labels
+    ? (await engine.json('/swarm', request, heldSchema)).Spec.Labels
     : undefined;
   const held = labels?.[HELD];
   if (held === undefined) throw refused(engine, 'it is in a swarm');
@@ -167,9 +166,7 @@ async function removeLeft(engine: DockerEngine, info: EngineInfo, log: Log): Pro
   await removeAll(engine, (labels?.[NETWORKS] ?? '').split(','));
 }
 
-const labelledSchema = z.looseObject({
-  Spec: z.looseObject({ Labels: z.record(z.string(), z.string()).nullish() }),
-});
+const heldSchema = z.looseObject({ Spec: labelledSchema });
 
 /** @returns networks that the rehearsal makes, and that are to go again */
 async function refuseUsed(
@@ -214,7 +211,7 @@ async function beginSwarm(engine: DockerEngine, labels: Record<string, string>):
 /** Says that the rehearsal goes on. */
 async function hold(engine: DockerEngine, until: string): Promise<void> {
   const request = { purpose: 'say that a rehearsal goes on', signal: AbortSignal.timeout(MUST) };
-  const swarm = await engine.json('/swarm', request, labelledSchema);
+  const swarm = await engine.json('/swarm', request, heldSchema);
   const { Spec } = swarm;
   await engine.json('/swarm/update', {
     ...{ method: 'POST', query: { version: versionOf(swarm) } },
@@ -230,7 +227,8 @@ async function removeAll(engine: DockerEngine, networks: readonly string[]): Pro
   const made = { all: true, filters: JSON.stringify({ label: [RUN_LABEL] }) };
   for (const kind of ['containers', 'images'] as const) {
     const path = `/${kind}/json`;
-    for (const { Id } of await engine.json(path, { ...request, query: made }, idsSchema)) {
+    const listed = await engine.json(path, { ...request, query: made }, z.array(createdSchema));
+    for (const { Id } of listed) {
       await remove(engine, `/${kind}/${encodeURIComponent(Id)}`, { force: true });
     }
   }

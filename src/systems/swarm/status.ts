@@ -2,13 +2,13 @@ import * as z from 'zod';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type { RunContext } from '../../core/ports';
 import type { ReachedEngines } from '../shared/docker/cluster/engines';
+import { nodesSchema, serviceSchema, swarmSchema } from '../shared/docker/cluster/wire';
 import { swarm as definition } from './definition';
 import { readDefinitions } from './definitions';
 import { heldServices } from '../shared/docker/cluster/heldServices';
-import { nodeSchema, serviceSchema, swarmSchema } from '../shared/docker/cluster/wire';
 import type { SwarmConnections } from './connections';
 import { leftPauses, leftText } from './pause/records';
-import { sharedHostNames, swarmHealth, saysLeaderless } from '../shared/docker/cluster/nodes';
+import { saysLeaderless, sharedHostNames, swarmHealth } from '../shared/docker/cluster/nodes';
 
 /** Seconds that a manager without a leader may take to say so. */
 const LEADERLESS = 15;
@@ -39,7 +39,7 @@ export async function readStatus(
   try {
     const request = { purpose: 'say how its swarm is', signal, timeout: LEADERLESS };
     const [nodeList, swarm, services] = await Promise.all([
-      manager.engine.json('/nodes', request, z.array(nodeSchema)),
+      manager.engine.json('/nodes', request, nodesSchema),
       manager.engine.json('/swarm', request, swarmSchema),
       manager.engine.json('/services', request, z.array(serviceSchema).nullable()),
     ]);

@@ -1,4 +1,5 @@
-import * as z from 'zod';
+import { defined } from '../../core/defined';
+import { containersSchema } from '../shared/docker/cluster/wire';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import type { Definition, SwarmManifest } from './archive/layout';
 import type { EngineOf } from './volumes';
@@ -11,18 +12,6 @@ export type MountedBy = NonNullable<Entry['mountedBy']>;
 export function isUnnamed(name: string): boolean {
   return /^[0-9a-f]{64}$/.test(name);
 }
-
-const containersSchema = z
-  .array(
-    z.looseObject({
-      Created: z.number().nullish(),
-      Labels: z.record(z.string(), z.string()).nullish(),
-      Mounts: z
-        .array(z.looseObject({ Name: z.string().nullish(), Destination: z.string().nullish() }))
-        .nullish(),
-    }),
-  )
-  .nullable();
 
 /**
  * Finds the services whose running tasks use unnamed volumes. No definition names these volumes, so without this a
@@ -55,7 +44,7 @@ async function mountsOn(
   signal: AbortSignal,
 ): Promise<Map<string, MountedBy>> {
   const request = { purpose: 'see which services use unnamed volumes', signal };
-  const containers = (await engine.json('/containers/json', request, containersSchema)) ?? [];
+  const containers = await engine.json('/containers/json', request, containersSchema);
   const byPlace = new Map<string, { volume: string; mountedBy: MountedBy }>();
   for (const { Labels, Mounts } of containers.sort((a, b) => (a.Created ?? 0) - (b.Created ?? 0))) {
     const service = Labels?.['com.docker.swarm.service.name'];
@@ -64,10 +53,9 @@ async function mountsOn(
     const slot = slotOf(task);
     for (const { Name, Destination } of Mounts ?? []) {
       if (!Name || !Destination || !isUnnamed(Name)) continue;
-      const place = slot === undefined ? {} : { slot };
       byPlace.set(JSON.stringify([service, Destination, slot]), {
         volume: Name,
-        mountedBy: { service, path: Destination, ...place },
+        mountedBy: { service, path: Destination, ...defined({ slot }) },
       });
     }
   }

@@ -2,10 +2,10 @@ import * as z from 'zod';
 import { isCancellation, type ClusterBackupError } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
 import type { ReachedEngines } from '../shared/docker/cluster/engines';
-import { RunHelpers, type HelperContainers } from '../shared/docker/cluster/helperContainers';
+import { RunHelpers } from '../shared/docker/cluster/helperContainers';
 import {
   serviceSchema,
-  taskSchema,
+  tasksSchema,
   volumeSchema,
   type SwarmService,
 } from '../shared/docker/cluster/wire';
@@ -94,7 +94,7 @@ export function unreachedNodes(
 export async function listTasks(engine: DockerEngine, signal: AbortSignal, service?: string) {
   const query = service === undefined ? {} : { filters: JSON.stringify({ service: [service] }) };
   const request = { purpose: 'list its tasks', query, signal };
-  return (await engine.json('/tasks', request, z.array(taskSchema).nullable())) ?? [];
+  return engine.json('/tasks', request, tasksSchema);
 }
 
 const listSchema = z.array(volumeSchema).nullish();
@@ -166,9 +166,12 @@ export async function unreadableVolumes(
   if (far.length === 0) return new Map();
   const helpers = new RunHelpers(connections.journals, 'backup', context.log);
   try {
-    const tryOne = async (volume: Definition) =>
-      tryMount(volume, await helpers.on(engineOf(volume)), context.signal);
-    return await tryEach(far, () => tryOne, connections.pauses, context);
+    const { signal } = context;
+    const tryMount = async (volume: Definition) => {
+      const helper = await helpers.on(engineOf(volume));
+      await helper.use({ volume: volume.name }, signal, (id) => helper.probe(id, signal));
+    };
+    return await tryEach(far, tryMount, connections.pauses, context);
   } finally {
     await helpers.close();
   }
@@ -178,17 +181,4 @@ export async function unreadableVolumes(
 function isPlain({ value }: Definition): boolean {
   const { Driver, Options } = volumeSchema.parse(value);
   return Driver === 'local' && Object.keys(Options ?? {}).length === 0;
-}
-
-async function tryMount(
-  { name }: Definition,
-  helper: HelperContainers,
-  signal: AbortSignal,
-): Promise<void> {
-  const container = await helper.create({ volume: name }, signal);
-  try {
-    await helper.probe(container, signal);
-  } finally {
-    await helper.remove(container);
-  }
 }

@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import type { RunContext } from '../../core/ports';
 import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
-import { nodeSchema, swarmSchema, type SwarmNode } from '../shared/docker/cluster/wire';
+import { nodesSchema, swarmSchema, type SwarmNode } from '../shared/docker/cluster/wire';
 import { isStatus } from '../shared/docker/engine/errors';
-import { hasQuorum, nodesSchema, type NodeEntry } from '../shared/docker/recovery/survey';
+import { hasQuorum, listNodes } from '../shared/docker/recovery/survey';
 import type { UcpConnections } from './connections';
 import { isInstalled, lookInstalled } from './installed';
 import { ping, type Pinged } from './ping';
@@ -69,9 +69,8 @@ async function fittest<T extends { one: NodeEngine }>(
 }
 
 /** The nodes that an engine knows; undefined where it finds no leader. */
-function nodesOf({ engine }: NodeEngine, signal: AbortSignal): Promise<NodeEntry[] | undefined> {
-  const ask = { purpose: 'list the nodes of its swarm', signal, timeout: PATIENCE };
-  return engine.json('/nodes', ask, nodesSchema).catch(() => undefined);
+function nodesOf({ engine }: NodeEngine, signal: AbortSignal): Promise<SwarmNode[] | undefined> {
+  return listNodes(engine, signal).catch(() => undefined);
 }
 
 /** Seconds; a manager that has lost its leader takes 20 to say so. */
@@ -92,7 +91,7 @@ export async function readMembership(
   try {
     const [swarm, nodes] = await Promise.all([
       engine.json('/swarm', { ...ask, purpose: 'describe its swarm' }, swarmSchema),
-      engine.json('/nodes', { ...ask, purpose: 'list its nodes' }, z.array(nodeSchema)),
+      engine.json('/nodes', { ...ask, purpose: 'list its nodes' }, nodesSchema),
     ]);
     return {
       state: 'manager',
@@ -161,7 +160,7 @@ export async function managersHealth(
   const nodes = await target.engine.json(
     '/nodes',
     { ...ask, purpose: 'list its nodes' },
-    z.array(nodeSchema),
+    nodesSchema,
   );
   const withProduct = await nodesWithProduct(target, members, context);
   const health: ManagersHealth = { expected: [], left: [] };

@@ -5,6 +5,7 @@ import { createSecureContext, rootCertificates } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import { HttpProxyAgent } from 'http-proxy-agent';
 import { HttpsProxyAgent } from 'https-proxy-agent';
+import { messageOf } from '../../core/errors';
 import { FileLimitError, readSmallFile } from '../smallFile';
 import { copyErrors } from './errors';
 
@@ -61,7 +62,7 @@ async function trust(caFile: string, env: NodeJS.ProcessEnv): Promise<SecureCont
     const ca = [...rootCertificates, own, ...(added === '' ? [] : [added])];
     return createSecureContext({ ca });
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = messageOf(cause);
     throw copyErrors.badAddress({
       message: `The certificates in ${caFile} can't be used: ${cause instanceof FileLimitError ? `the file ${why}` : why}.`,
       next: 'Correct AWS_CA_BUNDLE, or "ca_bundle" in the profile: the path of a readable PEM file.',

@@ -131,13 +131,7 @@ function backupOf(manifest: Manifest, path: string, bytes: number | undefined): 
 
 function cut(manifest: Manifest, bytes: number): Manifest {
   const message = `The copy has ${bytes} bytes, but should have ${manifest.bytes}.`;
-  const found = {
-    at: manifest.finished,
-    by: '',
-    result: 'damaged',
-    code: 'verify.storedSize',
-    message,
-  };
+  const found = { at: manifest.finished, by: '', code: 'verify.storedSize', message };
   return { ...manifest, verification: { ...found, result: 'damaged' } };
 }
 

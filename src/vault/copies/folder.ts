@@ -2,7 +2,7 @@ import { mkdir, readdir, stat } from 'node:fs/promises';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { throwIfCancelled } from '../../core/errors';
 import type { CopyStore } from '../../core/ports';
-import { errnoOf, vaultError, vaultErrors } from '../errors';
+import { errnoOf, unlessMissing, vaultError, vaultErrors } from '../errors';
 import { FOLDER_MODE, openNew, renameSynced, syncFolder, writeNewFile } from '../files';
 import { STALE_MS } from '../heartbeat';
 import { lockCluster } from '../lock';
@@ -51,22 +51,16 @@ export function openFolder(folder: string, known?: KnownVaults): CopyStore {
       await mark.mustBeThere();
       const found = new FileList(root);
       const walk = async (at: string): Promise<void> => {
-        const entries = await readdir(at, { withFileTypes: true }).catch((error: unknown) => {
-          if (errnoOf(error) === 'ENOENT') return [];
-          throw vaultError(error, 'Listing copies', at, 'read');
-        });
+        const listing = readdir(at, { withFileTypes: true });
+        const entries = (await unlessMissing(listing, 'Listing copies', at)) ?? [];
         const above = at === root ? '' : `${relative(root, at).replaceAll(sep, '/')}/`;
         for (const entry of entries) {
           throwIfCancelled(signal);
           const path = join(at, entry.name);
           if (entry.isDirectory()) await walk(path);
           else if (entry.isFile() && !/^\.|\.(partial|tmp)$/.test(entry.name)) {
-            const file = await stat(path).catch((error: unknown) => {
-              if (errnoOf(error) === 'ENOENT') return undefined;
-              throw vaultError(error, 'Listing copies', path, 'read');
-            });
-            if (file === undefined) continue;
-            found.add(above + entry.name, file.size);
+            const file = await unlessMissing(stat(path), 'Listing copies', path);
+            if (file !== undefined) found.add(above + entry.name, file.size);
           }
         }
       };

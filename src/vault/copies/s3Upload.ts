@@ -171,7 +171,8 @@ export class Upload {
     }
     const ChecksumAlgorithm = this.checksums.algorithm;
     const created = new CreateMultipartUploadCommand({
-      ...{ ...this.stored, ...this.target },
+      ...this.stored,
+      ...this.target,
       ...defined({ ChecksumAlgorithm }),
     });
     const { UploadId } = await this.requests.ask('s3:PutObject', signal, (options) =>

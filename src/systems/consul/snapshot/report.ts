@@ -1,4 +1,5 @@
 import type { SnapshotReport } from '../../../core/ports';
+import { someText } from '../../../text/figures';
 import type { RaftMeta } from './meta';
 import type { RecordFacts } from './recordFacts';
 
@@ -17,7 +18,7 @@ export function snapshotRemarks({ facts }: Pick<SnapshotReport, 'facts'>): Snaps
   if (methods.length > 0) {
     remarks.push({
       code: 'consul.loginMethods',
-      title: `Login methods are missing in the snapshot: ${namesText(methods)}`,
+      title: `Login methods are missing in the snapshot: ${someText(methods)}`,
       // hashicorp/consul#9784, mended by #10025.
       detail:
         'Its binding rules name them. Consul before 1.8.10 and 1.9.5 saves only one method of each type. ' +
@@ -47,12 +48,6 @@ export function remarkText({ title, detail }: SnapshotRemark): string {
 export function listOf(facts: SnapshotReport['facts'], name: string): string[] {
   const list = facts[name];
   return Array.isArray(list) ? list : [];
-}
-
-/** A few names, and how many more there are. */
-export function namesText(names: readonly string[], most = 5): string {
-  const shown = names.slice(0, most).join(', ');
-  return names.length > most ? `${shown} and ${names.length - most} more` : shown;
 }
 
 /**

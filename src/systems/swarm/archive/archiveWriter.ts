@@ -3,14 +3,15 @@ import { Readable } from 'node:stream';
 import { pack as createPack, type Pack } from 'tar-stream';
 import { defined } from '../../../core/defined';
 import { coreErrors } from '../../../core/errors';
+import { asError } from '../../../core/failures';
 import type { RunContext, SnapshotReport } from '../../../core/ports';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { SwarmChecker } from './checker';
 import { InnerTar } from './contentReader';
 import { toJson } from './jsonValues';
 import {
-  definitionMember,
   contentFolders,
+  definitionMember,
   FULL_EMPTY_PIECES,
   HOLE,
   HOLE_MAP,
@@ -98,7 +99,7 @@ export function streamArchive(
   const signal = AbortSignal.any([context.signal, gone.signal]);
   const over = write(archive, { ...context, signal })
     .catch((error: unknown) => {
-      archive.fail(error instanceof Error ? error : new Error(String(error)));
+      archive.fail(asError(error));
     })
     .finally(() => context.signal.removeEventListener('abort', cancelled));
   if (context.signal.aborted) cancelled();

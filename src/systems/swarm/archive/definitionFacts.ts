@@ -1,6 +1,6 @@
 import { defined } from '../../../core/defined';
 import { containerFacts, type ContainerFacts } from '../containers/facts';
-import { listAt, objectAt, textAt } from './jsonValues';
+import { listAt, objectAt, textAt, valueAt } from './jsonValues';
 import type { Json } from './jsonValues';
 import type { Definition, DefinitionKind } from './layout';
 
@@ -20,12 +20,7 @@ export interface ServiceFacts {
 }
 
 /** A definition as it is listed. No config data. */
-export interface ListedDefinition {
-  id: string;
-  kind: DefinitionKind;
-  name: string;
-  node?: string;
-  stack?: string;
+export interface ListedDefinition extends Omit<Definition, 'value'> {
   service?: ServiceFacts;
   container?: ContainerFacts;
   /** One line on what it is, for others than services and containers: `overlay, attachable`. */
@@ -67,7 +62,7 @@ function serviceFacts(value: unknown, networkNames: Map<unknown, string>): Servi
             : 'replicated',
     ...defined({ replicas: wanted }),
     mounts: listAt(container, 'Mounts').map(mountText),
-    ports: listAt(objectAt(spec, 'EndpointSpec'), 'Ports').map(portText),
+    ports: listAt(spec, 'EndpointSpec', 'Ports').map(portText),
     networks: networks.map((network) => {
       const target = textAt(network, 'Target') ?? '';
       return networkNames.get(target) ?? target;
@@ -79,7 +74,7 @@ function serviceFacts(value: unknown, networkNames: Map<unknown, string>): Servi
 
 function mountText(mount: Json): string {
   const source = textAt(mount, 'Source') ?? '';
-  const isReadOnly = objectAt({ mount }, 'mount')['ReadOnly'] === true;
+  const isReadOnly = valueAt(mount, 'ReadOnly') === true;
   return `${textAt(mount, 'Type') ?? 'bind'} ${source} → ${textAt(mount, 'Target') ?? ''}${
     isReadOnly ? ' (read-only)' : ''
   }`;
@@ -97,18 +92,12 @@ function detailOf(kind: DefinitionKind, value: unknown): string {
   if (kind === 'network') {
     words.push(textAt(value, 'Driver'));
     for (const flag of ['Ingress', 'Attachable', 'Internal']) {
-      if (objectAt({ value: value as Json }, 'value')[flag] === true)
-        words.push(flag.toLowerCase());
+      if (valueAt(value, flag) === true) words.push(flag.toLowerCase());
     }
     if ('encrypted' in objectAt(value, 'Options')) words.push('encrypted');
-    for (const range of listAt(objectAt(value, 'IPAM'), 'Config'))
-      words.push(textAt(range, 'Subnet'));
+    for (const range of listAt(value, 'IPAM', 'Config')) words.push(textAt(range, 'Subnet'));
   } else if (kind === 'node') {
-    words.push(
-      textAt(spec, 'Role'),
-      textAt(spec, 'Availability'),
-      textAt(objectAt(value, 'Status'), 'Addr'),
-    );
+    words.push(textAt(spec, 'Role'), textAt(spec, 'Availability'), textAt(value, 'Status', 'Addr'));
   } else if (kind === 'volume') words.push(textAt(value, 'Driver'));
   else if (kind === 'secret') words.push('its value is not in a backup');
   else if (kind === 'config') {
@@ -118,9 +107,6 @@ function detailOf(kind: DefinitionKind, value: unknown): string {
 }
 
 function numberAt(parent: unknown, key: string): number | undefined {
-  const value =
-    typeof parent === 'object' && parent !== null
-      ? (parent as { [key: string]: unknown })[key]
-      : undefined;
+  const value = valueAt(parent, key);
   return typeof value === 'number' ? value : undefined;
 }

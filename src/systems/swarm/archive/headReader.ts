@@ -122,31 +122,23 @@ function parseManifest(bytes: Buffer): SwarmManifest {
   }
   const manifest = parsed.data;
   const folders = new Set<string>([RAFT_FOLDER]);
+  const claim = (what: string, folder: string, isOwn: boolean): void => {
+    if (!isOwn || folders.has(folder)) {
+      throw snapshotErrors.badManifest({
+        message: `manifest.json states ${what} in a place that is not its own: ${JSON.stringify(folder)}.`,
+      });
+    }
+    folders.add(folder);
+  };
   for (const { id, node, name, folder } of manifest.volumes) {
     const isOwn = folder === volumeFolder(node, name) && id === `volume/${node}/${name}`;
-    if (!isOwn || folders.has(folder)) {
-      throw snapshotErrors.badManifest({
-        message: `manifest.json states a volume in a place that is not its own: ${JSON.stringify(folder)}.`,
-      });
-    }
-    folders.add(folder);
+    claim('a volume', folder, isOwn);
   }
   for (const { id, service, name, folder } of manifest.dumps ?? []) {
-    const isOwn = folder === dumpFolder(service, name) && id === dumpId(service, name);
-    if (!isOwn || folders.has(folder)) {
-      throw snapshotErrors.badManifest({
-        message: `manifest.json states a dump in a place that is not its own: ${JSON.stringify(folder)}.`,
-      });
-    }
-    folders.add(folder);
+    claim('a dump', folder, folder === dumpFolder(service, name) && id === dumpId(service, name));
   }
   for (const { name, folder } of manifest.images ?? []) {
-    if (folder !== imageFolder(name) || folders.has(folder)) {
-      throw snapshotErrors.badManifest({
-        message: `manifest.json states an image in a place that is not its own: ${JSON.stringify(folder)}.`,
-      });
-    }
-    folders.add(folder);
+    claim('an image', folder, folder === imageFolder(name));
   }
   return manifest;
 }

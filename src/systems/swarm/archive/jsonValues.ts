@@ -10,21 +10,28 @@ export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
+/** The value that a path of keys leads to; undefined where there is none. */
+export function valueAt(parent: unknown, ...path: string[]): Json | undefined {
+  let value = parent as Json | undefined;
+  for (const key of path) value = isObject(value) ? value[key] : undefined;
+  return value;
+}
+
 /** The object that stands there; an empty one where there is none. */
-export function objectAt(parent: unknown, key: string): JsonObject {
-  const value = isObject(parent) ? parent[key] : undefined;
+export function objectAt(parent: unknown, ...path: string[]): JsonObject {
+  const value = valueAt(parent, ...path);
   return isObject(value) ? value : {};
 }
 
 /** The list that stands there; an empty one where there is none. */
-export function listAt(parent: unknown, key: string): Json[] {
-  const value = isObject(parent) ? parent[key] : undefined;
+export function listAt(parent: unknown, ...path: string[]): Json[] {
+  const value = valueAt(parent, ...path);
   return Array.isArray(value) ? value : [];
 }
 
 /** The text that stands there; undefined where there is none. */
-export function textAt(parent: unknown, key: string): string | undefined {
-  const value = isObject(parent) ? parent[key] : undefined;
+export function textAt(parent: unknown, ...path: string[]): string | undefined {
+  const value = valueAt(parent, ...path);
   return typeof value === 'string' ? value : undefined;
 }
 
@@ -58,7 +65,8 @@ export function copyOf(value: Json): Json {
   return value;
 }
 
-const byCode = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+/** Orders texts in the same way in every locale. */
+export const byCode = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** A copy whose keys stand in order, at every depth. */
 export function ordered(value: Json): Json {
@@ -93,4 +101,16 @@ export function fromJson(text: string): unknown {
         ? BigInt(number)
         : Number(number),
   });
+}
+
+/** Whether it is null, or an empty text, list or object. */
+export function isEmpty(value: Json): boolean {
+  if (value === null || value === '') return true;
+  return typeof value === 'object' && Object.keys(value).length === 0;
+}
+
+/** A path for people, one key longer: `Spec.Name`, `Labels["a.b"]`. */
+export function pathTo(path: string, key: string): string {
+  if (!/^[A-Za-z_]\w*$/.test(key)) return `${path}[${JSON.stringify(key)}]`;
+  return path === '' ? key : `${path}.${key}`;
 }

@@ -104,6 +104,15 @@ export function definitionId(kind: DefinitionKind, name: string, node?: string):
   return node === undefined || !OF_NODES.has(kind) ? `${kind}/${name}` : `${kind}/${node}/${name}`;
 }
 
+/** The first definition of a kind with this name, on whichever node. */
+export function findDefinition(
+  definitions: readonly Definition[],
+  kind: DefinitionKind,
+  name: string,
+) {
+  return definitions.find((one) => one.kind === kind && one.name === name);
+}
+
 const safe = (name: string): string =>
   encodeURIComponent(name).replace(/^\.+$/, (dots) => dots.replaceAll('.', '%2E'));
 

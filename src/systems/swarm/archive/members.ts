@@ -1,7 +1,9 @@
 import { defined } from '../../../core/defined';
 import type { ClusterBackupError } from '../../../core/errors';
+import { unlessInvalid } from '../../../core/failures';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
+import { isObject, valueAt } from './jsonValues';
 import {
   DEFINITION_KINDS,
   definitionId,
@@ -70,11 +72,7 @@ function stackOf(name: string): { kind: 'stack'; name: string } | undefined {
 }
 
 function decoded(text: string | undefined): string | undefined {
-  try {
-    return text === undefined ? undefined : decodeURIComponent(text);
-  } catch {
-    return undefined;
-  }
+  return text === undefined ? undefined : unlessInvalid(() => decodeURIComponent(text));
 }
 
 /**
@@ -86,7 +84,7 @@ export function placedDefinition(
   member: Member & { kind: 'definition' },
   value: unknown,
 ): Definition | undefined {
-  if (!isRecord(value) || !names(member.of, value, member.name)) return undefined;
+  if (!isObject(value) || !names(member.of, value, member.name)) return undefined;
   const { of: kind, name, node } = member;
   const stack = stackOfValue(value);
   return { id: definitionId(kind, name, node), kind, name, ...defined({ node, stack }), value };
@@ -94,28 +92,24 @@ export function placedDefinition(
 
 function names(kind: DefinitionKind, value: Record<string, unknown>, name: string): boolean {
   if (kind === 'swarm') return true;
-  const spec = at(value, 'Spec');
+  const spec = valueAt(value, 'Spec');
   if (kind === 'volume' || kind === 'network') return value['Name'] === name;
   if (kind === 'container') return value['Name'] === `/${name}`;
-  if (kind !== 'node') return at(spec, 'Name') === name;
+  if (kind !== 'node') return valueAt(spec, 'Name') === name;
   // Two nodes may have the same host name; the second is then told apart by more.
-  const host = at(at(value, 'Description'), 'Hostname');
+  const host = valueAt(value, 'Description', 'Hostname');
   return typeof host === 'string' ? name.startsWith(host) : value['ID'] === name;
 }
 
 function stackOfValue(value: Record<string, unknown>): string | undefined {
   return stackIn(
-    at(at(value, 'Spec'), 'Labels') ?? at(at(value, 'Config'), 'Labels') ?? value['Labels'],
+    valueAt(value, 'Spec', 'Labels') ?? valueAt(value, 'Config', 'Labels') ?? value['Labels'],
   );
 }
 
 /** A field of what may be an object. */
 export function at(value: unknown, field: string): unknown {
-  return isRecord(value) && Object.hasOwn(value, field) ? value[field] : undefined;
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+  return isObject(value) && Object.hasOwn(value, field) ? value[field] : undefined;
 }
 
 /** Refuses what may not stand in an archive at all, each for its own reason. */

@@ -2,10 +2,12 @@ import { defined } from '../../../core/defined';
 import {
   copyOf,
   drop,
+  isEmpty,
   isObject,
   listAt,
   objectAt,
   ordered,
+  pathTo,
   picked,
   textAt,
   toJson,
@@ -16,7 +18,13 @@ import {
 import { RESTORED_LABEL, type Definition, type DefinitionKind } from './layout';
 import { containerBody } from '../containers/portable';
 import type { ContainerNames } from '../containers/references';
-import { VXLAN_IDS, withReferences, type ReferenceKind } from './references';
+import {
+  NETWORK_SETTINGS,
+  REFERENCES,
+  VXLAN_IDS,
+  withReferences,
+  type ReferenceKind,
+} from './references';
 import { withoutDefaults } from './serviceDefaults';
 
 /** A definition in a form that means the same on every cluster. */
@@ -79,12 +87,6 @@ const KEPT_ZERO = new Set([
 /** Objects that are complete when they are there at all. */
 const WHOLE = new Set(['UpdateConfig', 'RollbackConfig', 'RestartPolicy', 'Ulimits', 'File']);
 
-const isEmpty = (value: Json): boolean =>
-  value === null ||
-  value === '' ||
-  (Array.isArray(value) && value.length === 0) ||
-  (isObject(value) && Object.keys(value).length === 0);
-
 /** Without what is empty, unsaid or, when `zeros`, nought. */
 function pruned(value: Json, zeros: boolean): Json {
   if (Array.isArray(value)) {
@@ -106,11 +108,8 @@ function serviceBody(value: JsonObject, names: NameMap): JsonObject {
     const found = names[kind].get(id) ?? name;
     return found === undefined ? id : kind === 'node' ? NODE_MARK + found : found;
   });
-  const container = objectAt(objectAt(spec, 'TaskTemplate'), 'ContainerSpec');
-  for (const [field, id, name] of [
-    ['Secrets', 'SecretID', 'SecretName'],
-    ['Configs', 'ConfigID', 'ConfigName'],
-  ] as const) {
+  const container = objectAt(spec, 'TaskTemplate', 'ContainerSpec');
+  for (const [field, , id, name] of REFERENCES) {
     for (const reference of listAt(container, field)) {
       if (!isObject(reference)) continue;
       reference[name] = textAt(reference, name) ?? reference[id] ?? '';
@@ -122,20 +121,7 @@ function serviceBody(value: JsonObject, names: NameMap): JsonObject {
 }
 
 function networkBody(value: JsonObject): JsonObject {
-  const body = picked(
-    value,
-    'Name',
-    'Driver',
-    'Internal',
-    'Attachable',
-    'Ingress',
-    'EnableIPv4',
-    'EnableIPv6',
-    'Options',
-    'Labels',
-    'ConfigOnly',
-    'ConfigFrom',
-  );
+  const body = picked(value, 'Name', ...NETWORK_SETTINGS, 'ConfigFrom');
   const ipam = picked(objectAt(value, 'IPAM'), 'Driver', 'Options', 'Config');
   if (ipam.Driver === 'default') delete ipam.Driver;
   const options = without(objectAt(value, 'Options'), VXLAN_IDS);
@@ -183,7 +169,7 @@ function bodyOf(kind: DefinitionKind, value: JsonObject, names: NameMap): JsonOb
     case 'node':
       return pruned(picked(spec, 'Name', 'Labels', 'Role', 'Availability'), true) as JsonObject;
     case 'volume': {
-      const cluster = objectAt(objectAt(value, 'ClusterVolume'), 'Spec');
+      const cluster = objectAt(value, 'ClusterVolume', 'Spec');
       const own = picked(value, 'Name', 'Driver', 'Options', 'Labels');
       drop(objectAt(own, 'Labels'), RESTORED_LABEL);
       return pruned({ ...own, ClusterVolumeSpec: cluster }, true) as JsonObject;
@@ -234,18 +220,11 @@ export function portableText(portable: Portable): string {
   return toJson(body);
 }
 
-const at = (path: string, key: string): string =>
-  /^[A-Za-z_]\w*$/.test(key)
-    ? path === ''
-      ? key
-      : `${path}.${key}`
-    : `${path}[${JSON.stringify(key)}]`;
-
 function walk(a: Json | undefined, b: Json | undefined, path: string, found: string[]): void {
   if (a === b) return;
   if (isObject(a) && isObject(b)) {
     const keys = [...new Set([...Object.keys(a), ...Object.keys(b)])].sort();
-    for (const key of keys) walk(a[key], b[key], at(path, key), found);
+    for (const key of keys) walk(a[key], b[key], pathTo(path, key), found);
     return;
   }
   if (Array.isArray(a) && Array.isArray(b) && a.length === b.length) {

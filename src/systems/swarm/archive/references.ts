@@ -7,6 +7,25 @@ export const VXLAN_IDS = 'com.docker.network.driver.overlay.vxlanid_list';
 /** What a service may name by an id of its own cluster. */
 export type ReferenceKind = 'network' | 'secret' | 'config' | 'node';
 
+/** Where a service lists secrets and configs, and the fields of each with its ID and its name. */
+export const REFERENCES = [
+  ['Secrets', 'secret', 'SecretID', 'SecretName'],
+  ['Configs', 'config', 'ConfigID', 'ConfigName'],
+] as const;
+
+/** Fields of a network that are both compared and restored. */
+export const NETWORK_SETTINGS = [
+  'Driver',
+  'Internal',
+  'Attachable',
+  'Ingress',
+  'ConfigOnly',
+  'EnableIPv4',
+  'EnableIPv6',
+  'Options',
+  'Labels',
+];
+
 /** Another name for what is referred to; the answer stands in its place. */
 export type Rename = (kind: ReferenceKind, id: string, name: string | undefined) => string;
 
@@ -38,17 +57,14 @@ export function withReferences(spec: JsonObject, rename: Rename): JsonObject {
     }
   }
   const container = objectAt(task, 'ContainerSpec');
-  for (const [field, kind, id, name] of [
-    ['Secrets', 'secret', 'SecretID', 'SecretName'],
-    ['Configs', 'config', 'ConfigID', 'ConfigName'],
-  ] as const) {
+  for (const [field, kind, id, name] of REFERENCES) {
     for (const reference of listAt(container, field)) {
       if (!isObject(reference)) continue;
       const renamed = rename(kind, textAt(reference, id) ?? '', textAt(reference, name));
       reference[id] = renamed;
     }
   }
-  const credentials = objectAt(objectAt(container, 'Privileges'), 'CredentialSpec');
+  const credentials = objectAt(container, 'Privileges', 'CredentialSpec');
   const config = textAt(credentials, 'Config');
   if (config !== undefined && config !== '') {
     credentials.Config = rename('config', config, undefined);

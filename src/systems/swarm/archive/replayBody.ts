@@ -3,7 +3,7 @@ import type { Json, JsonObject } from './jsonValues';
 import { RESTORED_LABEL } from './layout';
 import type { Definition } from './layout';
 import type { NameMap } from './portable';
-import { VXLAN_IDS, withReferences } from './references';
+import { NETWORK_SETTINGS, REFERENCES, VXLAN_IDS, withReferences } from './references';
 import type { ReferenceKind } from './references';
 
 /** What stands on the target cluster for a name of the backup's. */
@@ -71,14 +71,12 @@ function serviceBody(
     renamed.set(`${kind}/${found.id}`, found.name);
     return found.id;
   });
-  const container = objectAt(objectAt(body, 'TaskTemplate'), 'ContainerSpec');
-  for (const reference of listAt(container, 'Secrets')) {
-    const name = renamed.get(`secret/${textAt(reference, 'SecretID') ?? ''}`);
-    if (isObject(reference) && name !== undefined) reference.SecretName = name;
-  }
-  for (const reference of listAt(container, 'Configs')) {
-    const name = renamed.get(`config/${textAt(reference, 'ConfigID') ?? ''}`);
-    if (isObject(reference) && name !== undefined) reference.ConfigName = name;
+  const container = objectAt(body, 'TaskTemplate', 'ContainerSpec');
+  for (const [field, kind, idField, nameField] of REFERENCES) {
+    for (const reference of listAt(container, field)) {
+      const name = renamed.get(`${kind}/${textAt(reference, idField) ?? ''}`);
+      if (isObject(reference) && name !== undefined) reference[nameField] = name;
+    }
   }
   for (const mount of listAt(container, 'Mounts')) {
     const source = textAt(mount, 'Source');
@@ -88,14 +86,14 @@ function serviceBody(
   }
   const image = textAt(container, 'Image');
   if (options.stripDigest && image !== undefined) container.Image = image.replace(/@.*$/, '');
-  if (options.pinPorts) pinPorts(body, listAt(objectAt(value, 'Endpoint'), 'Ports'));
+  if (options.pinPorts) pinPorts(body, listAt(value, 'Endpoint', 'Ports'));
   if (options.name !== undefined) body.Name = options.name;
   return { body, unresolved: [...unresolved.values()] };
 }
 
 /** Gives the ports without a number the one that the engine had chosen. */
 function pinPorts(spec: JsonObject, given: Json[]): void {
-  for (const port of listAt(objectAt(spec, 'EndpointSpec'), 'Ports')) {
+  for (const port of listAt(spec, 'EndpointSpec', 'Ports')) {
     if (!isObject(port) || (port.PublishedPort ?? 0) !== 0) continue;
     const match = given.find(
       (other) =>
@@ -113,22 +111,8 @@ function networkBody(value: JsonObject, options: ReplayOptions): JsonObject {
   if (value.ConfigOnly === true) {
     return picked(value, 'Name', 'ConfigOnly', 'EnableIPv6', 'IPAM', 'Options', 'Labels');
   }
-  const body = picked(
-    value,
-    'Name',
-    'Driver',
-    'Scope',
-    'Internal',
-    'Attachable',
-    'Ingress',
-    'ConfigOnly',
-    'EnableIPv4',
-    'EnableIPv6',
-    'IPAM',
-    'Options',
-    'Labels',
-  );
-  const from = textAt(objectAt(value, 'ConfigFrom'), 'Network');
+  const body = picked(value, 'Name', ...NETWORK_SETTINGS, 'Scope', 'IPAM');
+  const from = textAt(value, 'ConfigFrom', 'Network');
   if (from !== undefined && from !== '') body.ConfigFrom = { Network: from };
   drop(objectAt(body, 'Options'), VXLAN_IDS);
   if (options.freeAddresses) delete objectAt(body, 'IPAM').Config;
@@ -147,7 +131,7 @@ function bodyOf({ kind, value }: Definition, options: ReplayOptions): JsonObject
     case 'volume': {
       const body = picked(whole, 'Name', 'Driver', 'Labels');
       drop(objectAt(body, 'Labels'), RESTORED_LABEL);
-      const cluster = objectAt(objectAt(whole, 'ClusterVolume'), 'Spec');
+      const cluster = objectAt(whole, 'ClusterVolume', 'Spec');
       body.DriverOpts = objectAt(whole, 'Options');
       if (Object.keys(cluster).length > 0) body.ClusterVolumeSpec = cluster;
       return body;

@@ -65,7 +65,7 @@ function container(spec: JsonObject): void {
   setOf(spec, 'CapabilityAdd', itself);
   setOf(spec, 'CapabilityDrop', itself);
   setOf(spec, 'Ulimits', (item) => textAt(item, 'Name') ?? '');
-  const file = (item: Json): string => textAt(objectAt(item, 'File'), 'Name') ?? '';
+  const file = (item: Json): string => textAt(item, 'File', 'Name') ?? '';
   setOf(spec, 'Secrets', (item) => `${textAt(item, 'SecretName') ?? ''}\0${file(item)}`);
   setOf(spec, 'Configs', (item) => `${textAt(item, 'ConfigName') ?? ''}\0${file(item)}`);
 }

@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { asError } from '../../../core/failures';
 import { EntryChecker, type EntryLimits } from '../../shared/tar/entryChecker';
 import { ArchiveReader, type ArchiveListener } from './archiveReader';
 import type { SwarmHead } from './headReader';
@@ -8,28 +9,21 @@ import type { ContentSummary, Definition, SwarmSummary } from './layout';
 class HeadCollector {
   /** Complete once the head has ended. */
   head: SwarmHead | undefined;
-  readonly listener: ArchiveListener;
   readonly reader: ArchiveReader;
-  private readonly definitions: Definition[] = [];
-  private readonly stacks: SwarmHead['stacks'] = [];
 
-  constructor(
-    more: Pick<ArchiveListener, 'contentBegin' | 'entry' | 'content' | 'contentEnd'> = {},
-  ) {
-    this.listener = {
+  constructor(more: Omit<ArchiveListener, 'definition' | 'stack' | 'headEnd'> = {}) {
+    const definitions: Definition[] = [];
+    const stacks: SwarmHead['stacks'] = [];
+    this.reader = new ArchiveReader({
       ...more,
-      definition: (definition) => this.definitions.push(definition),
-      stack: (name, yaml) => this.stacks.push({ name, yaml }),
-      headEnd: () => this.complete(),
-    };
-    this.reader = new ArchiveReader(this.listener);
-  }
-
-  private complete(): void {
-    const { manifest, secrets, sha256 } = this.reader.head;
-    if (manifest === undefined || sha256 === undefined) return;
-    const { definitions, stacks } = this;
-    this.head = { manifest, definitions, secrets, stacks, sha256 };
+      definition: (definition) => definitions.push(definition),
+      stack: (name, yaml) => stacks.push({ name, yaml }),
+      headEnd: () => {
+        const { manifest, secrets, sha256 } = this.reader.head;
+        if (manifest === undefined || sha256 === undefined) return;
+        this.head = { manifest, definitions, secrets, stacks, sha256 };
+      },
+    });
   }
 }
 
@@ -61,11 +55,11 @@ export async function readSwarmHead(stream: Readable): Promise<SwarmHead> {
 /** Takes the tar of one content, in order. */
 export interface ContentSink {
   /** Resolves when the bytes are taken (back-pressure). They are only lent until then. */
-  write(chunk: Buffer): Promise<void>;
+  write(chunk: Buffer): Promise<void> | void;
   /** The tar is whole and all of it was judged. */
-  end(summary: ContentSummary): Promise<void>;
+  end(summary: ContentSummary): Promise<void> | void;
   /** The rest does not come: the archive is damaged, the content is hostile, or the walk was stopped. */
-  abort(error: Error): Promise<void>;
+  abort?(error: Error): Promise<void>;
 }
 
 interface WalkHandlers {
@@ -138,15 +132,9 @@ class Walk {
 
   async push(chunk: Uint8Array): Promise<void> {
     const before = this.collector.head;
-    let failure: Error | undefined;
-    try {
-      this.collector.reader.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
-    } catch (error) {
-      failure = asError(error);
-    }
+    this.collector.reader.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
     const { head } = this.collector;
     if (before === undefined && head !== undefined) this.steps.unshift({ kind: 'head', head });
-    if (failure !== undefined) throw failure;
     await this.carryOut();
   }
 
@@ -159,7 +147,7 @@ class Walk {
   async abort(error: Error): Promise<void> {
     const { sink } = this;
     this.sink = undefined;
-    await sink?.abort(error).catch(() => undefined);
+    await sink?.abort?.(error).catch(() => undefined);
   }
 
   private begin(folder: string): void {
@@ -205,8 +193,4 @@ class Walk {
       }
     }
   }
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
 }

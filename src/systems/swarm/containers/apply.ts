@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
 import type { RunContext } from '../../../core/ports';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
@@ -12,24 +11,18 @@ import { isObject, listAt, objectAt, textAt, type JsonObject } from '../archive/
 import { definitionId, type Definition, type DefinitionKind } from '../archive/layout';
 import { replayBody } from '../archive/replayBody';
 import { NO_IDS } from '../restore/decideSwarm';
-import { CODES, type Source } from '../restore/model';
-import type { LiveTarget } from '../restore/target';
+import { CODES } from '../restore/model';
+import type { Work } from '../restore/work';
 import type { ReplacedEntry, ReplaceJournal } from './journal';
 import type { Naming } from './references';
 import { replaceContainer, startContainer } from './replace';
 import { isRunning, replayContainer } from './replay';
 
 /** A change of something that one engine has for itself. */
-export interface NodeWork {
-  change: PlannedChange;
-  definition: Definition;
-  source: Source;
-  live: LiveTarget;
+export interface NodeWork extends Omit<Work, 'manager' | 'payload'> {
   on: NodeEngine;
   /** All of the restore, as they tell what got another name. */
   changes: readonly PlannedChange[];
-  choices: RestoreChoices;
-  context: RunContext;
   /** Opened when the first container is replaced. */
   journal: () => Promise<ReplaceJournal>;
 }
@@ -43,12 +36,10 @@ const LOOK = 500;
 
 /** Creates a network of one engine, in place of the existing one where the plan says so. */
 export async function applyLocalNetwork(work: NodeWork): Promise<string> {
-  const { change, definition, source, on, live, context } = work;
+  const { change, definition, source, on, context } = work;
   const name = change.target ?? change.name;
   if (change.action === 'update') {
-    const there = live.target.definitions.find(
-      ({ id }) => id === definitionId('network', name, on.node),
-    );
+    const there = existing(work);
     await remove(on.engine, `/networks/${textAt(there?.value, 'Id') ?? name}`);
   }
   const freeAddresses = change.code === CODES.subnetTaken;
@@ -79,7 +70,7 @@ function namingOf({ changes, definition: { node } }: NodeWork): Naming {
 
 /** Creates a container as it was, and starts it if it was running; an existing one is replaced only by one that starts. */
 export async function applyContainer(work: NodeWork): Promise<string> {
-  const { change, definition, source, on, live, context } = work;
+  const { change, definition, source, on, context } = work;
   const name = change.target ?? change.name;
   const names = source.names.container ?? new Map<string, string>();
   const { body, further } = replayContainer(definition.value as JsonObject, names, namingOf(work));
@@ -98,9 +89,7 @@ export async function applyContainer(work: NodeWork): Promise<string> {
     }
     return `Created and started.${await endOf(engine, id, context)}`;
   }
-  const there = live.target.definitions.find(
-    ({ id }) => id === definitionId('container', name, on.node),
-  );
+  const there = existing(work);
   const journal = await work.journal();
   const entry: ReplacedEntry = {
     id: textAt(there?.value, 'Id') ?? '',
@@ -187,7 +176,7 @@ export async function pull(
 
 /** Lets the engine make the folders that are missing, as accepted with the plan. */
 function allowMissingPaths(body: JsonObject): void {
-  for (const mount of listAt(objectAt(body, 'HostConfig'), 'Mounts')) {
+  for (const mount of listAt(body, 'HostConfig', 'Mounts')) {
     if (!isObject(mount) || mount.Type !== 'bind') continue;
     mount.BindOptions = { ...objectAt(mount, 'BindOptions'), CreateMountpoint: true };
   }
@@ -200,4 +189,10 @@ async function endOf(engine: DockerEngine, id: string, { signal }: RunContext): 
   const state = objectAt(await engine.json<JsonObject>(`/containers/${id}/json`, request), 'State');
   if (state.Running === true && state.Restarting !== true) return '';
   return ` It ended with exit code ${Number(state.ExitCode)}: see its log.`;
+}
+
+/** The object that a change replaces. */
+function existing({ change, definition, on, live }: NodeWork): Definition | undefined {
+  const wanted = definitionId(definition.kind, change.target ?? change.name, on.node);
+  return live.target.definitions.find(({ id }) => id === wanted);
 }

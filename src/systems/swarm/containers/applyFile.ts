@@ -6,13 +6,12 @@ import type { PlannedChange } from '../../../core/plan';
 import type { RunContext } from '../../../core/ports';
 import { isChosen } from '../../../core/restoreChoices';
 import { MOUNT, type RunHelpers } from '../../shared/docker/cluster/helperContainers';
-import { objectAt, textAt } from '../archive/jsonValues';
+import { textAt } from '../archive/jsonValues';
 import type { Facts, PlanInput } from '../restore/model';
 import { nodeOf } from '../restore/planner';
 import type { LiveTarget } from '../restore/target';
 import type { NodeWork } from './apply';
 import { pathOn } from './decideFile';
-import { onlyFile } from '../../shared/docker/engine/onlyFile';
 import { isMountedFile, isPlainPath, type MountedFile } from './mountedFiles';
 import { isMissingPath } from './paths';
 import { notRehearsed } from './rehearsed';
@@ -37,18 +36,12 @@ export async function findFiles(
     const on = engines.get(nodeOf(node, input)?.name ?? '');
     if (on === undefined) continue;
     const path = `/${name}`;
-    const data = textAt(objectAt(value, 'Spec'), 'Data');
+    const data = textAt(value, 'Spec', 'Data');
     const helper = await helpers.on(on.engine);
     let state: 'same' | 'differs' | 'missing';
     try {
-      const container = await helper.create({ folder: posix.dirname(path) }, signal);
-      try {
-        const body = await helper.readFile(container, posix.basename(path), signal);
-        const now = await onlyFile(body, data === undefined ? 0 : MOST_BYTES);
-        state = now?.bytes.toString('base64') === (data ?? '') ? 'same' : 'differs';
-      } finally {
-        await helper.remove(container);
-      }
+      const now = await helper.smallFile(path, data === undefined ? 0 : MOST_BYTES, signal);
+      state = now?.bytes.toString('base64') === (data ?? '') ? 'same' : 'differs';
     } catch (error) {
       if (!isMissingPath(error)) throw error;
       state = 'missing';
@@ -68,8 +61,7 @@ export async function applyFile(
   const path = `/${definition.name}`;
   const helper = await helpers.on(on.engine);
   const folder = { folder: posix.dirname(path), writable: true };
-  const container = await helper.create(folder, context.signal);
-  try {
+  await helper.use(folder, context.signal, async (container) => {
     const tar = pack();
     const header = { mode: File.Mode, uid: File.UID, gid: File.GID };
     const bytes = Buffer.from(Spec.Data ?? payload ?? '', 'base64');
@@ -77,9 +69,7 @@ export async function applyFile(
     tar.finalize();
     const options = { timeout: WRITE, signal: context.signal };
     await helper.write(container, Readable.from(tar, { objectMode: false }), options);
-  } finally {
-    await helper.remove(container);
-  }
+  });
   return `Written to ${path} on ${on.node}.`;
 }
 

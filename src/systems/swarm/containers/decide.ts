@@ -1,16 +1,15 @@
-import { defined } from '../../../core/defined';
-import { policyOf } from '../../../core/restoreChoices';
 import { objectAt, type JsonObject } from '../archive/jsonValues';
 import { PROJECT_LABEL, type Definition } from '../archive/layout';
 import { differences as differencesOf, portable, type Portable } from '../archive/portable';
 import { list } from '../restore/decideNetwork';
-import type { Hindrance } from '../restore/decideService';
 import {
-  accepts,
+  cannot,
   CODES,
-  underOtherName,
+  createUnless,
+  decideBy,
   withoutNode,
   type Decision,
+  type Hindrance,
   type Planning,
   type TargetNode,
 } from '../restore/model';
@@ -22,6 +21,9 @@ import { containerBody } from './portable';
 import { containersOf, networksOf, volumesOf, type Naming } from './references';
 import { isRunning, publishedPorts } from './replay';
 
+const REPLACED =
+  'The existing container is stopped, and removed once the new one has been started.';
+
 /** Names under which what a container needs is on the target. */
 export function namingFor({ node }: Definition, planning: Pick<Planning, 'available'>): Naming {
   const find = (kind: 'network' | 'volume' | 'container') => (name: string) =>
@@ -31,46 +33,26 @@ export function namingFor({ node }: Definition, planning: Pick<Planning, 'availa
 
 /** What a container gets, once its networks, its volumes and the containers it builds on have been decided. */
 export function decideContainer(definition: Definition, planning: Planning): Decision {
-  const { id, name } = definition;
+  const { name, value } = definition;
   const node = planning.nodeFor(definition.node ?? '');
   if (node?.reached !== true) return withoutNode(definition, node);
-  const live = planning.live('container', name, node.name);
-  const explicit = planning.choices.rename?.[id];
-  if (live === undefined && explicit === undefined) return make(definition, name, node, planning);
-  const found = live === undefined ? [] : differences(definition, live, planning);
-  if (live !== undefined && explicit === undefined && found.length === 0) {
-    return { action: 'leave' };
-  }
-  const policy = policyOf(planning.choices, id);
-  if (policy === 'rename' || explicit !== undefined) {
-    return underOtherName(definition, planning, {
-      same: (other) => differences(definition, other, planning).length === 0,
-      create: (target) => ({ ...make(definition, target, node, planning), target }),
-    });
-  }
-  if (policy === 'skip' || live === undefined) {
-    return { action: 'conflict', code: CODES.differs, differences: found };
-  }
-  if (isTransient(live.value)) {
-    return {
-      action: 'cannot',
-      code: CODES.nameTaken,
-      differences: found,
-      reason: `The container ${name} was started with --rm: stop it first, and its engine removes it.`,
-    };
-  }
-  const made = make(definition, name, node, planning);
-  if (made.action !== 'create') return { ...made, differences: found };
-  return {
-    ...made,
-    action: 'update',
-    differences: found,
-    destructive: true,
-    reason: [
-      'The existing container is stopped, and removed once the new one has been started.',
-      ...(made.reason === undefined ? [] : [made.reason]),
-    ].join(' '),
-  };
+  const note = isRunning(value) ? undefined : 'It was stopped, so it is not started.';
+  const hindrances = (target: string) => [
+    ...missingNeeds(definition, planning),
+    ...missingImage(definition, planning),
+    ...takenPorts(definition, target, node, planning),
+    ...missingPaths(definition, node, planning),
+  ];
+  return decideBy(definition, planning, {
+    live: planning.live('container', name, node.name),
+    differences: (live) => differences(definition, live, planning),
+    create: (target) => createUnless(hindrances(target), planning, note),
+    refusal(live) {
+      const reason = `The container ${name} was started with --rm: stop it first, and its engine removes it.`;
+      return isTransient(live.value) ? cannot(CODES.nameTaken, reason) : undefined;
+    },
+    replacing: ({ reason }) => ({ reason: reason ? `${REPLACED} ${reason}` : REPLACED }),
+  });
 }
 
 function differences(definition: Definition, live: Definition, planning: Planning): string[] {
@@ -86,39 +68,6 @@ function differences(definition: Definition, live: Definition, planning: Plannin
     body: { ...body, Name: live.name },
   };
   return differencesOf(expected, portable(live, planning.target.names));
-}
-
-function make(
-  definition: Definition,
-  target: string,
-  node: TargetNode,
-  planning: Planning,
-): Decision {
-  const hindrances = [
-    ...missingNeeds(definition, planning),
-    ...missingImage(definition, planning),
-    ...takenPorts(definition, target, node, planning),
-    ...missingPaths(definition, node, planning),
-  ];
-  const stop =
-    hindrances.find(({ acceptable }) => acceptable !== true) ??
-    hindrances.find(({ code }) => !accepts(planning.choices, code));
-  const reasons = hindrances.map(({ reason }) => reason);
-  if (stop !== undefined) {
-    return {
-      action: 'cannot',
-      code: stop.code,
-      ...(stop.acceptable === true ? { acceptable: true } : {}),
-      reason: reasons.join(' '),
-    };
-  }
-  if (!isRunning(definition.value)) reasons.push('It was stopped, so it is not started.');
-  const [first] = hindrances;
-  return {
-    action: 'create',
-    ...defined({ code: first?.code }),
-    ...(reasons.length === 0 ? {} : { reason: reasons.join(' ') }),
-  };
 }
 
 function missingNeeds(definition: Definition, planning: Planning): Hindrance[] {
@@ -139,36 +88,23 @@ function missingNeeds(definition: Definition, planning: Planning): Hindrance[] {
       !isThere('volume')(name) &&
       planning.source.definitions.some((one) => one.kind === 'volume' && one.name === name),
   );
-  return [
-    ...(gone.length === 0
-      ? []
-      : [
-          {
-            code: CODES.dependencyMissing,
-            reason: `It needs ${list(gone)}, which ${gone.length === 1 ? 'does' : 'do'} not exist and ${gone.length === 1 ? 'is' : 'are'} not restored.`,
-          },
-        ]),
-    ...(volumes.length === 0
-      ? []
-      : [
-          {
-            code: CODES.volumeMissing,
-            acceptable: true,
-            reason: `It mounts ${list(volumes)}, not restored: the engine would create an empty volume.`,
-          },
-        ]),
-  ];
+  const found: Hindrance[] = [];
+  if (gone.length > 0) {
+    const reason = `It needs ${list(gone)}, which ${gone.length === 1 ? 'does' : 'do'} not exist and ${gone.length === 1 ? 'is' : 'are'} not restored.`;
+    found.push({ code: CODES.dependencyMissing, reason });
+  }
+  if (volumes.length > 0) {
+    const reason = `It mounts ${list(volumes)}, not restored: the engine would create an empty volume.`;
+    found.push({ code: CODES.volumeMissing, acceptable: true, reason });
+  }
+  return found;
 }
 
 function missingImage({ value }: Definition, { facts }: Planning): Hindrance[] {
   const { image } = containerFacts(value);
   if (facts.images.get(image) !== 'missing') return [];
-  return [
-    {
-      code: CODES.imageMissing,
-      reason: `No engine has the image ${image}, and its registry does not provide it. Load or build the image first.`,
-    },
-  ];
+  const reason = `No engine has the image ${image}, and its registry does not provide it. Load or build the image first.`;
+  return [{ code: CODES.imageMissing, reason }];
 }
 
 /** Ports that another running container, or a service, has on the same machine. */
@@ -202,13 +138,8 @@ function missingPaths(definition: Definition, node: TargetNode, planning: Planni
         planning.available('secret', fileName(path), definition.node) === undefined,
     );
   if (paths.length === 0) return [];
-  return [
-    {
-      code: CODES.pathMissing,
-      acceptable: true,
-      reason: `It mounts ${list(paths)}, not found on ${node.name}: the engine would create an empty folder.`,
-    },
-  ];
+  const reason = `It mounts ${list(paths)}, not found on ${node.name}: the engine would create an empty folder.`;
+  return [{ code: CODES.pathMissing, acceptable: true, reason }];
 }
 
 /** Whether a container, network or volume belongs to a Compose project, and to no stack of the swarm. */

@@ -1,8 +1,8 @@
 import { policyOf } from '../../../core/restoreChoices';
-import { textAt, objectAt } from '../archive/jsonValues';
+import { textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
+import { cannot, CODES, withoutNode, type Decision, type Planning } from '../restore/model';
 import { isPlainPath } from './mountedFiles';
-import { CODES, withoutNode, type Decision, type Planning } from '../restore/model';
 
 /** Key of a path on a node's machine, for what is known of it. */
 export function pathOn(node: string, path: string): string {
@@ -16,13 +16,10 @@ export function decideFile(definition: Definition, planning: Planning): Decision
   const node = planning.nodeFor(definition.node ?? '');
   if (node?.reached !== true) return withoutNode(definition, node);
   if (!isPlainPath(path)) {
-    return {
-      action: 'cannot',
-      code: CODES.unsafeContent,
-      reason: 'Its path is not safe, so nothing is written there.',
-    };
+    const reason = 'Its path is not safe, so nothing is written there.';
+    return cannot(CODES.unsafeContent, reason);
   }
-  const isKept = textAt(objectAt(value, 'Spec'), 'Data') !== undefined;
+  const isKept = textAt(value, 'Spec', 'Data') !== undefined;
   const stored = planning.source.secrets[id];
   const payload = planning.payloads[id] ?? stored;
   const given = (payload ?? '') !== '';

@@ -1,5 +1,5 @@
 import { defined } from '../../../core/defined';
-import { listAt, objectAt, textAt } from '../archive/jsonValues';
+import { listAt, objectAt, textAt, valueAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import { composeService, labelsOf } from './order';
 import { networksOf } from './references';
@@ -23,13 +23,13 @@ export function containerFacts(value: unknown): ContainerFacts {
   const host = objectAt(value, 'HostConfig');
   const service = composeService(value);
   return {
-    image: textAt(objectAt(value, 'Config'), 'Image') ?? '',
+    image: textAt(value, 'Config', 'Image') ?? '',
     running: isRunning(value),
     ...defined({ service }),
     mounts: listAt(value, 'Mounts').map((mount) => {
       const type = textAt(mount, 'Type') ?? 'bind';
       const source = textAt(mount, type === 'volume' ? 'Name' : 'Source') ?? '';
-      const end = objectAt({ mount }, 'mount').RW === false ? ' (read-only)' : '';
+      const end = valueAt(mount, 'RW') === false ? ' (read-only)' : '';
       return `${type} ${source} → ${textAt(mount, 'Destination') ?? ''}${end}`;
     }),
     ports: Object.entries(objectAt(host, 'PortBindings')).flatMap(([port, places]) =>
@@ -48,7 +48,7 @@ export function containerState(value: unknown): {
 } {
   const state = objectAt(value, 'State');
   const status = textAt(state, 'Status') ?? 'unknown';
-  const health = textAt(objectAt(state, 'Health'), 'Status');
+  const health = textAt(state, 'Health', 'Status');
   const code = Number(state.ExitCode ?? 0);
   if (status === 'running') {
     const isIll = health === 'unhealthy';
@@ -80,22 +80,17 @@ export function otherMounts(definitions: readonly Definition[]): BindMount[] {
 
 /** What the containers among definitions mount from their machines, besides volumes. */
 export function bindMounts(definitions: readonly Definition[]): BindMount[] {
-  return definitions.flatMap(({ kind, name, node = '', value }) =>
-    kind !== 'container'
-      ? []
-      : listAt(value, 'Mounts').flatMap((mount) =>
-          textAt(mount, 'Type') !== 'bind'
-            ? []
-            : [
-                {
-                  container: name,
-                  node,
-                  source: textAt(mount, 'Source') ?? '',
-                  target: textAt(mount, 'Destination') ?? '',
-                  readOnly: objectAt({ mount }, 'mount').RW === false,
-                },
-              ],
-        ),
+  const containers = definitions.filter(({ kind }) => kind === 'container');
+  return containers.flatMap(({ name, node = '', value }) =>
+    listAt(value, 'Mounts')
+      .filter((mount) => textAt(mount, 'Type') === 'bind')
+      .map((mount) => ({
+        container: name,
+        node,
+        source: textAt(mount, 'Source') ?? '',
+        target: textAt(mount, 'Destination') ?? '',
+        readOnly: valueAt(mount, 'RW') === false,
+      })),
   );
 }
 

@@ -1,8 +1,9 @@
 import { posix } from 'node:path';
+import { someText } from '../../../text/figures';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
-import { isStatus } from '../../shared/docker/engine/errors';
+import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { onlyFile } from '../../shared/docker/engine/onlyFile';
-import { listAt, objectAt, textAt } from '../archive/jsonValues';
+import { listAt, textAt, valueAt } from '../archive/jsonValues';
 import { PROJECT_LABEL, stackIn, type Definition } from '../archive/layout';
 import { isTransient, labelsOf, nameOf } from './order';
 
@@ -62,7 +63,7 @@ export async function readMountedFiles(
     for (const mount of listAt(container, 'Mounts')) {
       const path = textAt(mount, 'Source') ?? '';
       const target = textAt(mount, 'Destination') ?? '';
-      const isReadOnly = objectAt({ mount }, 'mount').RW === false;
+      const isReadOnly = valueAt(mount, 'RW') === false;
       if (textAt(mount, 'Type') !== 'bind' || !isReadOnly || !path.startsWith('/')) continue;
       const isSecret = target.startsWith(SECRETS) || SECRET_NAME.test(`${path}\n${target}`);
       if (!isSecret && !path.startsWith(`${folder}/`)) continue;
@@ -74,14 +75,9 @@ export async function readMountedFiles(
       }
       const id = textAt(container, 'Id') ?? '';
       const request = { query: { path: target }, purpose: `read ${path}`, signal };
-      const file = await engine
-        .stream(`/containers/${id}/archive`, request)
-        .then(({ body }) => onlyFile(body, isSecret ? 0 : MOST_BYTES))
-        .catch((error: unknown) => {
-          // Removed on the machine, or the container is gone.
-          if (isStatus(error, 404)) return undefined;
-          throw error;
-        });
+      const reply = await unlessNotFound(engine.stream(`/containers/${id}/archive`, request));
+      // It may have been removed on the machine, or the container may be gone.
+      const file = reply && (await onlyFile(reply.body, isSecret ? 0 : MOST_BYTES));
       if (file === undefined) continue;
       const project = stackIn(labels) ?? '';
       known.set(path, {
@@ -122,9 +118,6 @@ export function secretFiles(definitions: readonly Definition[]): SecretFile[] {
   });
 }
 
-/** Files that a text names before it counts the rest. */
-const NAMED = 5;
-
 /** Names the configuration files of Compose projects whose content is in a backup; undefined where there is none. */
 export function projectFilesText(
   definitions: readonly Pick<Definition, 'kind' | 'name' | 'node'>[],
@@ -133,7 +126,5 @@ export function projectFilesText(
     kind === 'config' && node !== undefined ? [`/${name} on ${node}`] : [],
   );
   if (files.length === 0) return undefined;
-  const more = files.length - NAMED;
-  const named = files.slice(0, NAMED).join(', ');
-  return `Files of Compose projects: ${named}${more > 0 ? ` and ${more} more` : ''}.`;
+  return `Files of Compose projects: ${someText(files)}.`;
 }

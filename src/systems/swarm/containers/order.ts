@@ -7,7 +7,7 @@ const DEPENDS_LABEL = 'com.docker.compose.depends_on';
 
 /** Labels of a container. */
 export function labelsOf(value: unknown): Readonly<Record<string, string>> {
-  return objectAt(objectAt(value, 'Config'), 'Labels') as Record<string, string>;
+  return objectAt(value, 'Config', 'Labels') as Record<string, string>;
 }
 
 /** The service of a Compose project that a container is of. */

@@ -1,4 +1,5 @@
 import {
+  isEmpty,
   isObject,
   listAt,
   objectAt,
@@ -35,7 +36,7 @@ export function containerBody(
   // Two names for one thing; which one an engine says depends on its version.
   if (host.NetworkMode === 'default') host.NetworkMode = 'bridge';
   const id = (textAt(container, 'Id') ?? '').slice(0, 12);
-  const networks = Object.entries(objectAt(objectAt(value, 'NetworkSettings'), 'Networks'));
+  const networks = Object.entries(objectAt(value, 'NetworkSettings', 'Networks'));
   return said({
     Name: (textAt(value, 'Name') ?? '').replace(/^\//, ''),
     Image: textAt(config, 'Image') ?? '',
@@ -82,13 +83,8 @@ function said(value: Json): Json {
   const kept: JsonObject = {};
   for (const [key, item] of Object.entries(value)) {
     const inner = FREE.has(key) ? item : said(item);
-    const isEmpty =
-      inner === null ||
-      inner === '' ||
-      ((inner === 0 || inner === false) && !KEPT_ZERO.has(key)) ||
-      (Array.isArray(inner) && inner.length === 0) ||
-      (isObject(inner) && Object.keys(inner).length === 0);
-    if (!isEmpty) kept[key] = inner;
+    const isZero = (inner === 0 || inner === false) && !KEPT_ZERO.has(key);
+    if (!isEmpty(inner) && !isZero) kept[key] = inner;
   }
   return kept;
 }

@@ -1,8 +1,8 @@
-import * as z from 'zod';
+import { mapLimited } from '../../../vault/files';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import { isHelper } from '../../shared/docker/cluster/helperContainers';
-import { containerSchema, listSchema, objectSchema } from '../../shared/docker/cluster/wire';
-import { isStatus } from '../../shared/docker/engine/errors';
+import { containersSchema, listSchema, objectSchema } from '../../shared/docker/cluster/wire';
+import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { ownContainerIds } from '../pause/ownContainer';
 import { objectAt, picked, without, type JsonObject } from '../archive/jsonValues';
 
@@ -25,33 +25,18 @@ export async function readContainers(
   signal: AbortSignal,
 ): Promise<Value[]> {
   const request = { purpose: 'list its containers', query: { all: 1 }, signal };
-  const listed = await engine.json(
-    '/containers/json',
-    request,
-    z.array(containerSchema).nullable(),
-  );
+  const listed = await engine.json('/containers/json', request, containersSchema);
   const own = await ownContainerIds();
-  const waiting = (listed ?? []).filter(
+  const waiting = listed.filter(
     ({ Id, Labels }) => isPlain(Labels) && !own.some((id) => Id.startsWith(id)),
   );
   const found: Value[] = [];
-  const work = async (): Promise<void> => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      try {
-        const path = `/containers/${next.Id}/json`;
-        const value = await engine.json(
-          path,
-          { purpose: 'describe a container', signal },
-          objectSchema,
-        );
-        found.push(withoutState(value));
-      } catch (error) {
-        // It was removed a moment ago.
-        if (!isStatus(error, 404)) throw error;
-      }
-    }
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  await mapLimited(waiting, AT_ONCE, async ({ Id }) => {
+    const asked = { purpose: 'describe a container', signal };
+    const value = await unlessNotFound(engine.json(`/containers/${Id}/json`, asked, objectSchema));
+    // It may have been removed a moment ago.
+    if (value !== undefined) found.push(withoutState(value));
+  });
   return found;
 }
 
@@ -76,7 +61,7 @@ function withoutState(value: Value): Value {
   const whole = value as JsonObject;
   const state = objectAt(whole, 'State');
   const health = picked(objectAt(state, 'Health'), 'Status');
-  const networks = Object.entries(objectAt(objectAt(whole, 'NetworkSettings'), 'Networks'));
+  const networks = Object.entries(objectAt(whole, 'NetworkSettings', 'Networks'));
   return {
     ...without(whole, ...VOLATILE),
     State: {

@@ -33,13 +33,13 @@ const BUILT_IN = new Set(['default', 'bridge', 'host', 'none', 'nat']);
 
 /** Name of a container's main network; undefined where it is one that every engine has, or another container's. */
 export function mainNetwork(value: unknown): string | undefined {
-  const mode = textAt(objectAt(value, 'HostConfig'), 'NetworkMode') ?? 'default';
+  const mode = textAt(value, 'HostConfig', 'NetworkMode') ?? 'default';
   return BUILT_IN.has(mode) || mode.startsWith('container:') ? undefined : mode;
 }
 
 /** Names of the networks a container is in, but for those that every engine has. */
 export function networksOf(value: unknown): string[] {
-  const names = Object.keys(objectAt(objectAt(value, 'NetworkSettings'), 'Networks'));
+  const names = Object.keys(objectAt(value, 'NetworkSettings', 'Networks'));
   const main = mainNetwork(value);
   const all = main === undefined ? names : [main, ...names];
   return [...new Set(all)].filter((name) => !BUILT_IN.has(name));

@@ -1,6 +1,6 @@
 import type { RestoreChoices } from '../../../core/model';
 import type { Definition } from '../archive/layout';
-import { answered, CODES, type Decision } from '../restore/model';
+import { answered, cannot, CODES, type Decision } from '../restore/model';
 
 /**
  * Answer with which a restore makes no containers, none of their networks, and none of the files that they mount. A
@@ -16,9 +16,5 @@ export function notRehearsed(
   if (node === undefined || kind === 'volume' || !answered(choices, WITHOUT_CONTAINERS)) {
     return undefined;
   }
-  return {
-    action: 'cannot',
-    code: CODES.dependencyMissing,
-    reason: 'Rehearsals do not start containers.',
-  };
+  return cannot(CODES.dependencyMissing, 'Rehearsals do not start containers.');
 }

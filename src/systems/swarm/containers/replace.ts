@@ -1,11 +1,11 @@
+import { isCancellation, messageOf } from '../../../core/errors';
 import type { Log, RunContext } from '../../../core/ports';
-import { isCancellation } from '../../../core/errors';
 import { listText } from '../../../text/figures';
 import type { ClusterEngines } from '../../shared/docker/cluster/engines';
 import { remove } from '../../shared/docker/cluster/helperContainers';
 import { removeJournal } from '../../shared/docker/cluster/journal';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
-import { isStatus } from '../../shared/docker/engine/errors';
+import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { objectAt, type JsonObject } from '../archive/jsonValues';
 import {
   readReplacements,
@@ -22,20 +22,17 @@ const STOP = 10;
 
 const after = (name: string) => `${name}-before-restore`;
 
+/** @param seconds that the request may take longer than others */
 async function post(
   engine: DockerEngine,
   path: string,
   purpose: string,
   query: Record<string, string | number> = {},
+  seconds = 0,
 ): Promise<void> {
-  const signal = AbortSignal.timeout(MUST);
-  const { body } = await engine.stream(path, {
-    method: 'POST',
-    query,
-    purpose,
-    signal,
-    timeout: MUST / 1000,
-  });
+  const signal = AbortSignal.timeout(MUST + seconds * 1000);
+  const timeout = MUST / 1000 + seconds;
+  const { body } = await engine.stream(path, { method: 'POST', query, purpose, signal, timeout });
   body.destroy();
 }
 
@@ -45,13 +42,10 @@ export async function startContainer(engine: DockerEngine, id: string, name: str
 }
 
 async function inspect(engine: DockerEngine, id: string): Promise<JsonObject | undefined> {
-  try {
-    const request = { purpose: 'look at a container', signal: AbortSignal.timeout(MUST) };
-    return await engine.json<JsonObject>(`/containers/${encodeURIComponent(id)}/json`, request);
-  } catch (error) {
-    if (isStatus(error, 404)) return undefined;
-    throw error;
-  }
+  const request = { purpose: 'look at a container', signal: AbortSignal.timeout(MUST) };
+  return unlessNotFound(
+    engine.json<JsonObject>(`/containers/${encodeURIComponent(id)}/json`, request),
+  );
 }
 
 /**
@@ -88,14 +82,7 @@ export async function replaceContainer(
 async function stop(engine: DockerEngine, id: string, name: string): Promise<void> {
   const now = await inspect(engine, id);
   const seconds = Number(objectAt(now, 'Config').StopTimeout ?? STOP);
-  const signal = AbortSignal.timeout(MUST + seconds * 1000);
-  const { body } = await engine.stream(`/containers/${id}/stop`, {
-    method: 'POST',
-    purpose: `stop the container ${name}`,
-    signal,
-    timeout: MUST / 1000 + seconds,
-  });
-  body.destroy();
+  await post(engine, `/containers/${id}/stop`, `stop the container ${name}`, {}, seconds);
 }
 
 /** Brings an existing container back, and removes the one that was to take its place. @returns false when it is gone */
@@ -150,8 +137,7 @@ export async function resumeReplacements(
       } catch (error) {
         if (isCancellation(error)) throw error;
         isClean = false;
-        const reason = error instanceof Error ? error.message : String(error);
-        said.push(`Container ${name} can't be put back now: ${reason}`);
+        said.push(`Container ${name} can't be put back now: ${messageOf(error)}`);
       }
     }
     if (isClean) await removeJournal(path, folder);

@@ -24,7 +24,7 @@ export function replayContainer(
   const host = objectAt(value, 'HostConfig');
   drop(host, 'ContainerIDFile');
   const main = mainNetwork(value);
-  const endpoints = Object.entries(objectAt(objectAt(value, 'NetworkSettings'), 'Networks')).map(
+  const endpoints = Object.entries(objectAt(value, 'NetworkSettings', 'Networks')).map(
     ([name, endpoint]) => [name, endpointBody(endpoint, id)] as const,
   );
   const first = endpoints.filter(([name]) => name === main);
@@ -51,7 +51,7 @@ function isUsual(name: string): boolean {
 
 /** Ports of the engine's machine that a container publishes, as `8080/tcp`; those the engine chooses are left out. */
 export function publishedPorts(value: unknown): string[] {
-  const bindings = objectAt(objectAt(value, 'HostConfig'), 'PortBindings');
+  const bindings = objectAt(value, 'HostConfig', 'PortBindings');
   return Object.entries(bindings).flatMap(([port, places]) =>
     (Array.isArray(places) ? places : []).flatMap((place) => {
       const number = textAt(picked(place as JsonObject, 'HostPort'), 'HostPort') ?? '';

@@ -21,7 +21,7 @@ import {
   type SwarmSummary,
 } from '../archive/layout';
 import { nameMapOf, portable, portableText, readableText } from '../archive/portable';
-import { objectAt, textAt, toJson } from '../archive/jsonValues';
+import { textAt, toJson } from '../archive/jsonValues';
 
 /** `NAME=value` in a definition's JSON, where the name speaks of a secret. */
 const SECRET = /"([^"=\s]*(?:pass|secret|token|key|credential)[^"=\s]*)=(?:[^"\\]|\\.)+"/gi;
@@ -194,6 +194,6 @@ function readable(value: Buffer): string {
 
 /** Of a config its text is what one wants to read. */
 function configData({ kind, value }: Definition): string | undefined {
-  const data = kind === 'config' ? textAt(objectAt(value, 'Spec'), 'Data') : undefined;
+  const data = kind === 'config' ? textAt(value, 'Spec', 'Data') : undefined;
   return data === undefined ? undefined : readableText(data);
 }

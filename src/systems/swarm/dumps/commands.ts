@@ -125,10 +125,10 @@ export function misnamedDumps(definitions: readonly Definition[]): LeftOut {
 
 /** Labels of the service and of its containers, or of a container that belongs to none. */
 function labelsIn({ kind, value }: Definition): Readonly<Record<string, unknown>> {
-  if (kind === 'container') return objectAt(objectAt(value, 'Config'), 'Labels');
+  if (kind === 'container') return objectAt(value, 'Config', 'Labels');
   if (kind !== 'service') return {};
   const spec = objectAt(value, 'Spec');
-  const container = objectAt(objectAt(spec, 'TaskTemplate'), 'ContainerSpec');
+  const container = objectAt(spec, 'TaskTemplate', 'ContainerSpec');
   return { ...objectAt(container, 'Labels'), ...objectAt(spec, 'Labels') };
 }
 

@@ -1,13 +1,12 @@
 import * as z from 'zod';
+import { labelledSchema } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
-import { isStatus } from '../../shared/docker/engine/errors';
+import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { objectAt, textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import { hasDumpLabels } from './commands';
 
-const imageSchema = z.looseObject({
-  Config: z.looseObject({ Labels: z.record(z.string(), z.string()).nullish() }).nullish(),
-});
+const imageSchema = z.looseObject({ Config: labelledSchema.nullish() });
 
 /**
  * The definitions, with containers that have only their own labels. An engine mixes those of the image with them, and
@@ -40,12 +39,7 @@ async function labelsOf(
   image: string,
   signal: AbortSignal,
 ): Promise<Readonly<Record<string, unknown>>> {
-  try {
-    const request = { purpose: 'look for the labels of an image', signal };
-    const path = `/images/${encodeURIComponent(image)}/json`;
-    return (await engine.json(path, request, imageSchema)).Config?.Labels ?? {};
-  } catch (error) {
-    if (isStatus(error, 404)) return {};
-    throw error;
-  }
+  const request = { purpose: 'look for the labels of an image', signal };
+  const path = `/images/${encodeURIComponent(image)}/json`;
+  return (await unlessNotFound(engine.json(path, request, imageSchema)))?.Config?.Labels ?? {};
 }

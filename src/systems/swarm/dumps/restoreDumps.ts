@@ -2,8 +2,9 @@ import { tmpdir } from 'node:os';
 import { PassThrough } from 'node:stream';
 import { defined } from '../../../core/defined';
 import { isCancellation, toErrorInfo } from '../../../core/errors';
-import type { ItemSelector, RestoreChoices, ChangeResult } from '../../../core/model';
+import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
+import { info } from '../../../core/planLines';
 import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../core/ports';
 import { isActive, isChosen } from '../../../core/restoreChoices';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
@@ -96,26 +97,27 @@ export async function planDumps(
   return {
     changes,
     items: [
-      {
-        severity: 'info',
-        code: 'swarm.dumpLoad',
-        title: 'The command decides what happens to existing data',
-        detail: 'For example, psql adds to a database, and fails for tables that exist.',
-        questions: [
-          {
-            answer: DUMP_TO,
-            title: 'Write to this folder, and load nothing',
-            value: tmpdir(),
-            action: 'Write to Folder',
-          },
-          ...wanted.map((dump) => ({
-            answer: loadAnswer(dump),
-            title: `Command that reads the dump ${dump.service}/${dump.name} from its standard input`,
-            ...defined({ value: dump.load }),
-            action: 'Use This Command',
-          })),
-        ],
-      },
+      info(
+        'swarm.dumpLoad',
+        'The command decides what happens to existing data',
+        'For example, psql adds to a database, and fails for tables that exist.',
+        {
+          questions: [
+            {
+              answer: DUMP_TO,
+              title: 'Write to this folder, and load nothing',
+              value: tmpdir(),
+              action: 'Write to Folder',
+            },
+            ...wanted.map((dump) => ({
+              answer: loadAnswer(dump),
+              title: `Command that reads the dump ${dump.service}/${dump.name} from its standard input`,
+              ...defined({ value: dump.load }),
+              action: 'Use This Command',
+            })),
+          ],
+        },
+      ),
     ],
     safety: {
       // Without its volume, the dump has what the service contains now.

@@ -1,5 +1,7 @@
 import { mkdir, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
+import { messageOf } from '../../../core/errors';
+import { succeeds } from '../../../core/failures';
 import type { ChangeResult } from '../../../core/model';
 import type { SourceContent } from '../restore/model';
 import { refuseOther } from '../restore/source';
@@ -17,10 +19,7 @@ export function dumpFile(folder: string, service: string, name: string): string 
 /** Why a dump can't be written there, as a sentence. */
 export async function whyNotSaved(folder: string, file: string): Promise<string | undefined> {
   if (!isAbsolute(folder)) return `"${folder}" is not an absolute path.`;
-  const isThere = await stat(file).then(
-    () => true,
-    () => false,
-  );
+  const isThere = await succeeds(stat(file));
   return isThere ? `${file} exists. Choose another folder.` : undefined;
 }
 
@@ -37,8 +36,7 @@ export async function saveDump(
     await mkdir(join(file, '..'), { recursive: true, mode: 0o700 });
     handle = await open(part, 'w', 0o600);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    told({ id, result: 'failed', message: `${file} can't be written: ${reason}` });
+    told({ id, result: 'failed', message: `${file} can't be written: ${messageOf(error)}` });
     return undefined;
   }
   return {

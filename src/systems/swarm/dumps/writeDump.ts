@@ -1,3 +1,4 @@
+import { messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { runInContainer } from '../../shared/docker/engine/exec';
 import type { ContentWriter } from '../archive/archiveWriter';
@@ -21,7 +22,7 @@ export async function writeDump(
 ): Promise<string | undefined> {
   const problem = await run().catch((error: unknown) => {
     if (signal.aborted) throw error;
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   });
   const { bytes } = await content.end(problem);
   if (problem === undefined) log.info(`Wrote ${id}: ${bytes} bytes.`);

@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream';
+import { messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import { untilWritable } from '../../shared/untilWritable';
@@ -26,10 +27,7 @@ export function loadImage(
         timeout: SETTLE_SECONDS,
         signal,
       })
-      .then(
-        (said) => /"error"\s*:\s*"([^"]*)"/.exec(said)?.[1],
-        (error: unknown) => (error instanceof Error ? error.message : String(error)),
-      )
+      .then((said) => /"error"\s*:\s*"([^"]*)"/.exec(said)?.[1], messageOf)
       .then((problem) => {
         body.destroy();
         if (problem !== undefined) log.warn(`Image ${name} is not on ${node}: ${problem}`);

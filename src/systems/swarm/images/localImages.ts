@@ -1,12 +1,10 @@
-import * as z from 'zod';
 import type { RunContext } from '../../../core/ports';
-import { isStatus } from '../../shared/docker/engine/errors';
+import { imagesSchema } from '../../shared/docker/cluster/wire';
+import { unlessNotFound } from '../../shared/docker/engine/errors';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
-import { objectAt, textAt } from '../archive/jsonValues';
+import { textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import { containerFacts } from '../containers/facts';
-
-const imageSchema = z.looseObject({ RepoDigests: z.array(z.string()).nullish() });
 
 /** An image that no registry has, as far as the engines know. */
 export interface LocalImage {
@@ -49,8 +47,7 @@ export async function findLocalImages(
 function imageName({ kind, value }: Definition): string | undefined {
   if (kind === 'container') return containerFacts(value).image.replace(/@.*$/, '');
   if (kind !== 'service') return undefined;
-  const task = objectAt(objectAt(value, 'Spec'), 'TaskTemplate');
-  return textAt(objectAt(task, 'ContainerSpec'), 'Image')?.replace(/@.*$/, '');
+  return textAt(value, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Image')?.replace(/@.*$/, '');
 }
 
 /** Undefined where the engine does not have the image. */
@@ -61,11 +58,8 @@ async function digestsOn(
 ): Promise<readonly string[] | undefined> {
   // Only names that fit into a path; an engine would take others for a path of its own.
   if (!/^[\w][\w.:/-]{0,510}$/.test(name)) return undefined;
-  try {
-    const request = { purpose: 'look for an image', signal };
-    return (await engine.json(`/images/${name}/json`, request, imageSchema)).RepoDigests ?? [];
-  } catch (error) {
-    if (isStatus(error, 404)) return undefined;
-    throw error;
-  }
+  const request = { purpose: 'look for an image', signal };
+  const path = `/images/${name}/json`;
+  const image = await unlessNotFound(engine.json(path, request, imagesSchema.element));
+  return image && (image.RepoDigests ?? []);
 }

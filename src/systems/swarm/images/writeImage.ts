@@ -1,3 +1,4 @@
+import { messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { JoinedTar } from '../../shared/tar/joinedTar';
@@ -28,7 +29,7 @@ export async function writeImage(
     return undefined;
   } catch (error) {
     if (signal.aborted) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     for (const zeros of tar.cut()) await content.write(zeros);
     await content.write(await tar.giveUp());
     await content.end(reason);

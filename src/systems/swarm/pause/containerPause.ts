@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { counted, listText } from '../../../text/figures';
 import type { HelperContainers } from '../../shared/docker/cluster/helperContainers';
@@ -134,9 +135,8 @@ export class ContainerPause {
         unpauseContainer(place.engine, container, AbortSignal.timeout(MUST)).catch(
           (error: unknown) => {
             failed.push(container.name);
-            const reason = error instanceof Error ? error.message : String(error);
             context.log.error(
-              `Container ${container.name} on ${place.node} was not resumed: ${reason}`,
+              `Container ${container.name} on ${place.node} was not resumed: ${messageOf(error)}`,
             );
           },
         ),

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { ownName } from '../../shared/docker/cluster/wire';
+import { containerSchema, ownName, type ListedContainer } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { EngineStatusError, isStatus } from '../../shared/docker/engine/errors';
 
@@ -21,28 +21,7 @@ export interface RunningContainer {
   ports: readonly number[];
 }
 
-const listSchema = z.array(
-  z.looseObject({
-    Id: z.string(),
-    Names: z.array(z.string()).nullish(),
-    State: z.string().nullish(),
-    /** For people: `Up 2 hours (healthy)`. The list has no other word for it. */
-    Status: z.string().nullish(),
-    Labels: z.record(z.string(), z.string()).nullish(),
-    Mounts: z
-      .array(
-        z.looseObject({
-          Type: z.string().nullish(),
-          Name: z.string().nullish(),
-          Source: z.string().nullish(),
-          RW: z.boolean().nullish(),
-        }),
-      )
-      .nullish(),
-    Ports: z.array(z.looseObject({ PublicPort: z.number().nullish() })).nullish(),
-  }),
-);
-type Mount = NonNullable<z.infer<typeof listSchema>[number]['Mounts']>[number];
+type Mount = NonNullable<ListedContainer['Mounts']>[number];
 
 /** The containers that run on an engine, paused ones included. */
 export async function runningContainers(
@@ -51,7 +30,7 @@ export async function runningContainers(
 ): Promise<RunningContainer[]> {
   const filters = JSON.stringify({ status: ['running', 'paused', 'restarting'] });
   const request = { query: { filters }, purpose: 'see who uses its volumes', signal };
-  return (await engine.json('/containers/json', request, listSchema)).map((one) => {
+  return (await engine.json('/containers/json', request, z.array(containerSchema))).map((one) => {
     const mounts = one.Mounts ?? [];
     return {
       id: one.Id,
@@ -70,7 +49,7 @@ export async function runningContainers(
 function writtenVolume({ Type, Name, Source, RW }: Mount): string | undefined {
   if (RW === false) return undefined;
   if (Type === 'bind') return /\/volumes\/([^/]+)\/_data(?:\/|$)/.exec(Source ?? '')?.[1];
-  return Name ?? undefined;
+  return Name;
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import * as z from 'zod';
+import { messageOf } from '../../../core/errors';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { Pace } from '../../shared/pace';
 
@@ -69,7 +70,7 @@ export class EngineEvents {
         if (event !== undefined) this.#tell(event);
       }
     } catch (error) {
-      reason = error instanceof Error ? error.message : String(error);
+      reason = messageOf(error);
     }
     this.broken = reason;
     this.#tell({ kind: 'broken', reason });

@@ -1,4 +1,4 @@
-import { isCancellation } from '../../../core/errors';
+import { isCancellation, messageOf } from '../../../core/errors';
 import type { NodeEngine, ReachedEngines } from '../../shared/docker/cluster/engines';
 import { listText } from '../../../text/figures';
 import type { Definition } from '../archive/layout';
@@ -41,8 +41,10 @@ export async function pauseGroups(
         running.set(engine, await runningContainers(engine.engine, signal));
       } catch (error) {
         if (signal.aborted || isCancellation(error)) throw error;
-        const reason = error instanceof Error ? error.message : String(error);
-        unknown.set(nodeOf(engine, cluster.nodes), `It is not known who uses it. ${reason}`);
+        unknown.set(
+          nodeOf(engine, cluster.nodes),
+          `It is not known who uses it. ${messageOf(error)}`,
+        );
       }
     }),
   );

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
-import { isCancellation } from '../../../core/errors';
+import { isCancellation, messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import type { RunningContainer } from './containers';
@@ -46,9 +46,8 @@ export class HealthWatch {
       const watched = this.#untilHealthy(engine, node, container)
         .catch((error: unknown) => {
           if (this.context.signal.aborted || isCancellation(error)) return;
-          const reason = error instanceof Error ? error.message : String(error);
           this.note(
-            `Whether ${container.name} on ${node} is healthy again is not known: ${reason}`,
+            `Whether ${container.name} on ${node} is healthy again is not known: ${messageOf(error)}`,
           );
         })
         .finally(() => this.#watched.delete(watched));

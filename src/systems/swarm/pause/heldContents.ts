@@ -1,3 +1,4 @@
+import { messageOf } from '../../../core/errors';
 import { BLOCK, giveBack } from '../../../core/lentBlocks';
 import type { Log, Scratch } from '../../../core/ports';
 import type { ContentWriter, SwarmArchiveWriter } from '../archive/archiveWriter';
@@ -41,7 +42,7 @@ export class HeldContents {
     try {
       return new HeldContents(archive, scratch());
     } catch (error) {
-      log.warn(`Pauses may take longer: ${error instanceof Error ? error.message : String(error)}`);
+      log.warn(`Pauses may take longer: ${messageOf(error)}`);
       return undefined;
     }
   }

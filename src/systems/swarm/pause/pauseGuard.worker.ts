@@ -1,4 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { messageOf } from '../../../core/errors';
+import { succeeds } from '../../../core/failures';
 import { openEngine } from '../../shared/docker/engine/client';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { unpauseContainer } from './containers';
@@ -41,7 +43,7 @@ async function prepare({ id, engine: target, containers, record, limit }: PauseN
     pauses.set(id, { engine, containers, record, timer });
     reply({ type: 'ready', id });
   } catch (error) {
-    reply({ type: 'failed', id, message: error instanceof Error ? error.message : String(error) });
+    reply({ type: 'failed', id, message: messageOf(error) });
   }
 }
 
@@ -55,14 +57,8 @@ async function resumeAll(id: string, { engine, containers, record }: Pause): Pro
   const began = Date.now();
   const untilRunning = async (container: PauseNotice['containers'][number]): Promise<boolean> => {
     while (pauses.has(id)) {
-      const isAnswered = await unpauseContainer(
-        engine,
-        container,
-        AbortSignal.timeout(REQUEST),
-      ).then(
-        () => true,
-        () => false,
-      );
+      const signal = AbortSignal.timeout(REQUEST);
+      const isAnswered = await succeeds(unpauseContainer(engine, container, signal));
       const since = Date.now() - began;
       if (isAnswered && since > LATE) return true;
       if (since > GIVE_UP) return false;

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { throwIfCancelled } from '../../../core/errors';
+import { messageOf, throwIfCancelled } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { listText } from '../../../text/figures';
 import type { HelperContainers } from '../../shared/docker/cluster/helperContainers';
@@ -139,7 +139,7 @@ export class QuietReading {
     } catch (error) {
       watch?.stop();
       throwIfCancelled(signal);
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       return `No container was paused: ${reason.replace(/([^.])$/, '$1.')}`;
     }
   }

@@ -1,10 +1,11 @@
 import * as z from 'zod';
-import { isCancellation } from '../../../core/errors';
+import { isCancellation, messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { shellWord } from '../../../text/escape';
 import { listText } from '../../../text/figures';
 import type { ReachedEngines } from '../../shared/docker/cluster/engines';
 import { PAUSED_LABEL, remove, RUN_LABEL } from '../../shared/docker/cluster/helperContainers';
+import { containerSchema } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { unpauseContainer } from './containers';
 
@@ -28,10 +29,6 @@ export function recordLabel(record: Omit<PauseRecord, 'run'>): Record<string, st
   return { [PAUSED_LABEL]: JSON.stringify(record) };
 }
 
-const listSchema = z.array(
-  z.looseObject({ Id: z.string(), Labels: z.record(z.string(), z.string()).nullish() }),
-);
-
 /** The pauses that are recorded on an engine, by the id of the container that keeps the record. */
 export async function readRecords(
   engine: DockerEngine,
@@ -40,7 +37,11 @@ export async function readRecords(
   const filters = JSON.stringify({ label: [PAUSED_LABEL] });
   const request = { query: { all: true, filters }, purpose: 'look for paused containers', signal };
   const records = new Map<string, PauseRecord>();
-  for (const { Id, Labels } of await engine.json('/containers/json', request, listSchema)) {
+  for (const { Id, Labels } of await engine.json(
+    '/containers/json',
+    request,
+    z.array(containerSchema),
+  )) {
     try {
       const record = recordSchema.parse(JSON.parse(Labels?.[PAUSED_LABEL] ?? ''));
       records.set(Id, { ...record, run: Labels?.[RUN_LABEL] });
@@ -110,9 +111,8 @@ export async function resumeLeft(
         if (wasPaused) resumed.push(container.name);
       } catch (error) {
         if (isCancellation(error)) throw error;
-        const reason = error instanceof Error ? error.message : String(error);
         failed.push(
-          `Container ${container.name} on ${node} can't be resumed now: ${reason} By hand: ${unpauseCommand([container.name])}`,
+          `Container ${container.name} on ${node} can't be resumed now: ${messageOf(error)} By hand: ${unpauseCommand([container.name])}`,
         );
       }
     }

@@ -1,4 +1,4 @@
-import { coreErrors, isCancellation } from '../../../core/errors';
+import { coreErrors, isCancellation, messageOf } from '../../../core/errors';
 import type { PlannedChange } from '../../../core/plan';
 import type { ChangeResult } from '../../../core/model';
 import type { ItemisedAdapter, RunContext } from '../../../core/ports';
@@ -11,7 +11,7 @@ import { walkSwarmArchive, type ContentSink } from '../archive/walkArchive';
 import type { SwarmConnections } from '../connections';
 import { applyContainer, applyLocalNetwork, type NodeWork } from '../containers/apply';
 import { containerFacts } from '../containers/facts';
-import { ReplaceJournal, replaceFolder } from '../containers/journal';
+import { replaceFolder, ReplaceJournal } from '../containers/journal';
 import { applyFile, isFileChange } from '../containers/applyFile';
 import { containerNeeds } from '../containers/scope';
 import { loadImage } from '../images/loadImage';
@@ -34,7 +34,7 @@ import type { Source } from './model';
 import { namedServices, nameVolumes } from './nameVolumes';
 import { findImages } from './plan';
 import { nodeOf } from './planner';
-import { checkApplied, Results, tellRunning, tellMounts } from './results';
+import { checkApplied, Results, tellMounts, tellRunning } from './results';
 import { sourceOf } from './source';
 import { StoppedServices } from './stoppedServices';
 import { readTarget, type LiveTarget } from './target';
@@ -43,8 +43,6 @@ import { RestoreJournal } from './volumeState';
 import type { Work } from './work';
 
 type Request = Parameters<ItemisedAdapter['applyChanges']>[0];
-
-const BEFORE_VOLUMES = new Set(['node', 'network', 'secret', 'config']);
 
 /** One run of a restore. */
 class Application {
@@ -141,11 +139,12 @@ class Application {
     this.definitions = new Map(this.source.definitions.map((one) => [one.id, one]));
     for (const change of this.active) {
       if (change.kind === 'swarm' && change.action === 'update')
-        await this.object(change, updateSwarm);
+        await this.one(change, () => updateSwarm(this.work(change)));
+      const apply = BEFORE_VOLUMES[change.kind];
       if (change.kind === 'network' && this.definition(change.id).node !== undefined) {
         await this.one(change, () => applyLocalNetwork(this.nodeWork(change)));
-      } else if (BEFORE_VOLUMES.has(change.kind) && !isFileChange(change))
-        await this.object(change, OBJECTS[change.kind]);
+      } else if (apply !== undefined && !isFileChange(change))
+        await this.one(change, () => apply(this.work(change)));
     }
     for (const change of this.active) {
       if (change.kind !== 'volume' || this.source.contents.has(change.id)) continue;
@@ -158,14 +157,6 @@ class Application {
           : 'Created without content: the backup has none.';
       });
     }
-  }
-
-  private async object(
-    change: PlannedChange,
-    apply: ((work: Work) => Promise<string>) | undefined,
-  ): Promise<void> {
-    if (apply === undefined) return;
-    await this.one(change, () => apply(this.work(change)));
   }
 
   /** Carries one change out; what fails is told, and the others go on. */
@@ -358,19 +349,11 @@ class Application {
     if (manager === undefined) {
       throw coreErrors.planChanged({ message: 'No manager of the swarm is connected any more.' });
     }
-    return {
-      change,
-      definition: this.definition(change.id),
-      source,
-      live,
-      manager,
-      choices: request.choices,
-      payload:
-        change.kind === 'secret'
-          ? (request.payloads[change.id] ?? source.secrets[change.id])
-          : undefined,
-      context,
-    };
+    const { id, kind } = change;
+    const { choices, payloads } = request;
+    const payload = kind === 'secret' ? (payloads[id] ?? source.secrets[id]) : undefined;
+    const definition = this.definition(id);
+    return { change, definition, source, live, manager, choices, payload, context };
   }
 
   private definition(id: string): Definition {
@@ -380,16 +363,12 @@ class Application {
   }
 }
 
-const OBJECTS: Readonly<Record<string, (work: Work) => Promise<string>>> = {
+const BEFORE_VOLUMES: Readonly<Record<string, (work: Work) => Promise<string>>> = {
   node: applyNode,
   network: applyNetwork,
   secret: applyData,
   config: applyData,
 };
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
 
 /**
  * Carries the chosen changes out while the backup streams by: the swarm, what has no content, volumes as they come, and

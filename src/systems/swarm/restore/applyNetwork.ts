@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import * as z from 'zod';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
 import { remove } from '../../shared/docker/cluster/helperContainers';
-import { isStatus } from '../../shared/docker/engine/errors';
+import { createdSchema } from '../../shared/docker/cluster/wire';
+import { isFound, isStatus } from '../../shared/docker/engine/errors';
 import { listAt, objectAt, textAt, type JsonObject } from '../archive/jsonValues';
+import { findDefinition } from '../archive/layout';
 import { ON_NODES } from '../archive/portable';
 import { ownOf, subnetsOf } from './decideNetwork';
 import { NO_IDS } from './decideSwarm';
@@ -39,8 +40,6 @@ const ALLOCATION_SECONDS = 10;
 /** Seconds until a removed network has gone from the swarm. */
 const REMOVAL_SECONDS = 20;
 
-const createdSchema = z.looseObject({ Id: z.string() });
-
 /**
  * Creates a network, in place of the one of the same name where the plan says so. An engine answers "created" also when
  * another network has the addresses; such a one never comes up, and is taken away again.
@@ -51,14 +50,14 @@ export async function applyNetwork(work: Work): Promise<string> {
   const name = targetName(work);
   if (definition.value.ConfigOnly === true) return applyNodeNetwork(work);
   if (change.action === 'update') {
-    const there = live.target.definitions.find(
-      (one) => one.kind === 'network' && one.name === name,
-    );
+    const there = findDefinition(live.target.definitions, 'network', name);
     const ingress = definition.value.Ingress === true ? live.target.ingress?.id : undefined;
     const old = `/networks/${ingress ?? textAt(there?.value, 'Id') ?? name}`;
     await remove(manager, old);
     // Until the node has let go of it, an engine lists the old one beside the new one.
-    await poll(() => isGone(work, old), { seconds: REMOVAL_SECONDS, signal });
+    const request = { purpose: 'wait until a network has gone', signal };
+    const isGone = async () => !(await isFound(manager.json(old, request))) || undefined;
+    await poll(isGone, { seconds: REMOVAL_SECONDS, signal });
   }
   const freeAddresses = change.code === CODES.subnetTaken;
   const { body } = replayBody(definition, source.names, NO_IDS, { name, freeAddresses });
@@ -69,7 +68,7 @@ export async function applyNetwork(work: Work): Promise<string> {
     async () => {
       const purpose = `wait for the network ${name}`;
       const now = await manager.json<JsonObject>(`/networks/${id}`, { purpose, signal });
-      return listAt(objectAt(now, 'IPAM'), 'Config').length > 0 ? now : undefined;
+      return listAt(now, 'IPAM', 'Config').length > 0 ? now : undefined;
     },
     { seconds: ALLOCATION_SECONDS, signal },
   );
@@ -80,28 +79,13 @@ export async function applyNetwork(work: Work): Promise<string> {
   });
 }
 
-async function isGone({ manager, context }: Work, path: string): Promise<true | undefined> {
-  try {
-    const { signal } = context;
-    await manager.json(path, { purpose: 'wait until a network has gone', signal });
-    return undefined;
-  } catch (error) {
-    if (isStatus(error, 404)) return true;
-    throw error;
-  }
-}
-
 async function create({ manager, context, change }: Work, name: string, body: JsonObject) {
   const { signal } = context;
   const end = Date.now() + REMOVAL_SECONDS * 1000;
   for (;;) {
     try {
-      const request = {
-        method: 'POST',
-        body,
-        purpose: `create the network ${name}`,
-        signal,
-      } as const;
+      const purpose = `create the network ${name}`;
+      const request = { method: 'POST', body, purpose, signal } as const;
       return (await manager.json('/networks/create', request, createdSchema)).Id;
     } catch (error) {
       // The one that was removed goes from the swarm a moment later.

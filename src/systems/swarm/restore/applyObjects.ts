@@ -7,6 +7,7 @@ import type { ReachedEngines } from '../../shared/docker/cluster/engines';
 import { EngineStatusError } from '../../shared/docker/engine/errors';
 import { objectAt, picked, textAt, type JsonObject } from '../archive/jsonValues';
 import type { Definition, DefinitionKind } from '../archive/layout';
+import { findDefinition } from '../archive/layout';
 import type { SwarmConnections } from '../connections';
 import { namesVolume } from '../volumes';
 import { labelsIn, NO_IDS, nodeBody, swarmSpec } from './decideSwarm';
@@ -70,7 +71,7 @@ export async function applyData(work: Work): Promise<string> {
   const name = targetName(work);
   const kind = change.kind === 'secret' ? 'secret' : 'config';
   if (change.action === 'update') {
-    const there = live.target.definitions.find((one) => one.kind === kind && one.name === name);
+    const there = findDefinition(live.target.definitions, kind, name);
     const id = textAt(there?.value, 'ID') ?? '';
     await update(work, `/${kind}s/${id}`, `label the ${kind} ${name}`, (now) => ({
       ...objectAt(now, 'Spec'),
@@ -158,7 +159,7 @@ export async function applyService(work: Work, ids: TargetIds): Promise<string> 
     await manager.json('/services/create', { method: 'POST', body, purpose, signal });
     return 'Created.';
   }
-  const there = live.target.definitions.find((one) => one.kind === 'service' && one.name === name);
+  const there = findDefinition(live.target.definitions, 'service', name);
   const id = textAt(there?.value, 'ID') ?? '';
   // Each update counts on, so that tasks are made anew as with the engine's own tools.
   await update(work, `/services/${id}`, `update the service ${name}`, () => body);

@@ -1,9 +1,17 @@
 import { defined } from '../../../core/defined';
 import { policyOf } from '../../../core/restoreChoices';
-import { objectAt, textAt } from '../archive/jsonValues';
+import { textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
-import { underOtherName, CODES, nameByContent, type Decision, type Planning } from './model';
-import { differsFrom, expectedOther } from './expected';
+import { differencesAs } from './expected';
+import {
+  cannot,
+  CODES,
+  nameByContent,
+  overwrite,
+  underOtherName,
+  type Decision,
+  type Planning,
+} from './model';
 
 /** Bytes that a secret may have: one less than the limit (swarmkit api/validation/secrets.go). */
 const MAX_SECRET_BYTES = 511_999;
@@ -15,7 +23,7 @@ export function decideData(definition: Definition, planning: Planning): Decision
   const needs = needsOf(definition, planning);
   const explicit = planning.choices.rename?.[id];
   if (live === undefined && explicit === undefined) return make(needs);
-  const found = live === undefined ? [] : differences(definition, name, live, planning);
+  const found = live === undefined ? [] : differencesAs(definition, name, live, planning);
   const isAnew = kind === 'secret' && needs.given && planning.choices.conflicts?.[id] === 'replace';
   if (live !== undefined && explicit === undefined && found.length === 0 && !isAnew) {
     if (kind === 'config') return { action: 'leave' };
@@ -24,7 +32,7 @@ export function decideData(definition: Definition, planning: Planning): Decision
   }
   const policy = policyOf(planning.choices, id);
   const same = (other: Definition) =>
-    differences(definition, other.name, other, planning).length === 0;
+    differencesAs(definition, other.name, other, planning).length === 0;
   if (policy === 'rename' || explicit !== undefined) {
     return underOtherName(definition, planning, {
       same,
@@ -33,20 +41,15 @@ export function decideData(definition: Definition, planning: Planning): Decision
   }
   if (policy === 'skip') return { action: 'conflict', code: CODES.differs, differences: found };
   if (!isAnew && found.every((path) => path.startsWith('Labels'))) {
-    return {
-      action: 'update',
-      differences: found,
-      destructive: true,
-      reason: 'Its labels are changed to those in the backup. Its content stays.',
-    };
+    return overwrite(found, 'Its labels are changed to those in the backup. Its content stays.');
   }
-  const content = kind === 'secret' ? needs.value : textAt(specOf(definition), 'Data');
+  const content = kind === 'secret' ? needs.value : textAt(definition.value, 'Spec', 'Data');
   const target = nameByContent(name, content ?? '');
   const there = planning.live(kind, target);
   const reason = `It can't be changed in place. The restored services use ${target}, and ${name} stays.`;
   if (there !== undefined && same(there)) return { action: 'leave', target, reason };
   if (planning.taken(kind, target)) {
-    return { action: 'cannot', code: CODES.nameTaken, reason: `The name ${target} is taken.` };
+    return cannot(CODES.nameTaken, `The name ${target} is taken.`);
   }
   return make(needs, { target, reason, differences: found });
 }
@@ -61,7 +64,7 @@ interface Needs {
 
 function needsOf(definition: Definition, { payloads, source }: Planning): Needs {
   // One that a driver provides has no payload of its own.
-  const hasDriver = textAt(objectAt(specOf(definition), 'Driver'), 'Name') !== undefined;
+  const hasDriver = textAt(definition.value, 'Spec', 'Driver', 'Name') !== undefined;
   if (definition.kind !== 'secret' || hasDriver) return { given: false };
   const stored = source.secrets[definition.id];
   const payload = payloads[definition.id] ?? stored;
@@ -96,9 +99,7 @@ function make({ asks, problem }: Needs, more: Partial<Decision> = {}): Decision 
   if (problem !== undefined) {
     return {
       ...more,
-      action: 'cannot',
-      code: CODES.payloadUnusable,
-      reason: `Its value can't be used: ${problem}.`,
+      ...cannot(CODES.payloadUnusable, `Its value can't be used: ${problem}.`),
       asks,
     };
   }
@@ -106,29 +107,7 @@ function make({ asks, problem }: Needs, more: Partial<Decision> = {}): Decision 
     const reason = asks.stored === true ? { reason: 'Restored with its value.' } : {};
     return { action: 'create', ...reason, ...more, asks };
   }
-  return {
-    ...more,
-    action: 'cannot',
-    code: CODES.payloadMissing,
-    reason:
-      'Docker never reveals the value of a secret, so it is not in the backup. Enter it here.',
-    asks,
-  };
-}
-
-function differences(
-  definition: Definition,
-  name: string,
-  live: Definition,
-  planning: Planning,
-): string[] {
-  return differsFrom(
-    expectedOther(definition, name, planning.source.names),
-    live,
-    planning.target.names,
-  );
-}
-
-function specOf({ value }: Definition) {
-  return objectAt(value, 'Spec');
+  const reason =
+    'Docker never reveals the value of a secret, so it is not in the backup. Enter it here.';
+  return { ...more, ...cannot(CODES.payloadMissing, reason), asks };
 }

@@ -4,14 +4,11 @@ import { bytesText, counted } from '../../../text/figures';
 import { isHardware } from '../../shared/tar/entryChecker';
 import { differingStates, typeText, type EntryState } from '../../shared/tar/entryStates';
 import type { LiveFile, LiveFiles } from './liveFiles';
-import { CODES } from './model';
+import { cannot, CODES, overwrite, type Decision } from './model';
 import { fileId, foldersAbove, type SavedFiles } from './savedFiles';
 
 const LOST_TIME =
   'Its time of change becomes 1 January 1970: Docker can only set times from 1970 to 2262.';
-
-/** What is decided on one file; the rest of the change follows from its path. */
-type Decision = Omit<PlannedChange, 'id' | 'kind' | 'name' | 'chosen'>;
 
 /** A further name of a file that is restored or there already: others are linked to it. */
 interface FirstName {
@@ -90,7 +87,7 @@ class FilePlan {
     }
     if (!isHardware(state)) return undefined;
     const reason = 'It is a device that gives access to the node’s hardware. Create it by hand.';
-    return { action: 'cannot', code: CODES.unsafeContent, reason };
+    return cannot(CODES.unsafeContent, reason);
   }
 
   private compare(
@@ -110,10 +107,7 @@ class FilePlan {
     if (was !== is) {
       const lost = this.lostText(path, now);
       return policy === 'replace'
-        ? {
-            ...{ action: 'update', code: CODES.otherKind, differences, destructive: true },
-            reason: `${lost} will be deleted.`,
-          }
+        ? { ...overwrite(differences, `${lost} will be deleted.`), code: CODES.otherKind }
         : {
             ...{ action: 'conflict', code: CODES.otherKind, differences },
             reason: `${lost} would be deleted. Choose "replace" to do this.`,

@@ -1,16 +1,26 @@
 import { BlockList, isIP } from 'node:net';
 import { policyOf } from '../../../core/restoreChoices';
+import { someText } from '../../../text/figures';
 import { listAt, objectAt, textAt, type JsonObject } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import { ON_NODES } from '../archive/portable';
 import { isPredefinedNetwork } from '../definitions';
 import { settingsOf } from '../scope';
-import { differsFrom, expectedOther } from './expected';
-import { accepts, underOtherName, CODES, type Decision, type Planning } from './model';
+import { differencesAs } from './expected';
+import {
+  accepts,
+  cannot,
+  CODES,
+  decideBy,
+  overwrite,
+  withoutNode,
+  type Decision,
+  type Planning,
+} from './model';
 
 /** Subnets of a network, as the engine describes it. */
 export function subnetsOf(network: unknown): string[] {
-  return listAt(objectAt(network, 'IPAM'), 'Config').flatMap((config) => {
+  return listAt(network, 'IPAM', 'Config').flatMap((config) => {
     const subnet = textAt(config, 'Subnet');
     return subnet === undefined || subnet === '' ? [] : [subnet];
   });
@@ -67,12 +77,8 @@ function decideNodeNetwork(definition: Definition, planning: Planning): Decision
     if (node?.reached !== true) unreached.push(node?.name ?? from);
     else if (there === undefined) missing.push(node.name);
     else {
-      const expected = expectedOther(own, name, planning.source.names);
-      differing.push(
-        ...differsFrom(expected, there, planning.target.names).map(
-          (path) => `${node.name}: ${path}`,
-        ),
-      );
+      const paths = differencesAs(own, name, there, planning);
+      differing.push(...paths.map((path) => `${node.name}: ${path}`));
     }
   }
   const byHand =
@@ -99,42 +105,24 @@ const ADDRESSES = /^IPAM\.Config/;
 /** What a network gets. It can't be changed in place: replacing means removing it first. */
 export function decideNetwork(definition: Definition, planning: Planning): Decision {
   const { name } = definition;
-  // Every engine has its own, and services find it by its name.
-  if (isPredefinedNetwork(definition)) return { action: 'leave' };
-  if (definition.value.ConfigOnly === true) return decideNodeNetwork(definition, planning);
-  if (definition.value.Ingress === true) return decideIngress(definition, planning);
-  const live = planning.live('network', name);
-  const explicit = planning.choices.rename?.[definition.id];
-  if (live === undefined && explicit === undefined) return create(definition, name, planning);
-  const found = live === undefined ? [] : differences(definition, name, live, planning);
-  if (live !== undefined && explicit === undefined && found.length === 0)
-    return { action: 'leave' };
-  const policy = policyOf(planning.choices, definition.id);
-  if (policy === 'rename' || explicit !== undefined) {
-    return underOtherName(definition, planning, {
-      same: (other) => differences(definition, other.name, other, planning, true).length === 0,
-      create: (target) => ({ ...create(definition, target, planning, true), target }),
-    });
-  }
-  if (policy === 'skip') return { action: 'conflict', code: CODES.differs, differences: found };
-  const users = planning.target.networkUsers.get(name) ?? [];
-  if (users.length > 0) {
-    return {
-      action: 'cannot',
-      code: CODES.inUse,
-      differences: found,
-      reason: `A network can be replaced only when it is not in use. Used by: ${list(users)}.`,
-    };
-  }
-  const made = create(definition, name, planning);
-  if (made.action !== 'create') return { ...made, differences: found };
-  return {
-    ...made,
-    action: 'update',
-    differences: found,
-    destructive: true,
-    reason: 'It is removed, then created from the backup.',
-  };
+  const node = definition.node === undefined ? undefined : planning.nodeFor(definition.node);
+  if (definition.node === undefined) {
+    // Every engine has its own, and services find it by its name.
+    if (isPredefinedNetwork(definition)) return { action: 'leave' };
+    if (definition.value.ConfigOnly === true) return decideNodeNetwork(definition, planning);
+    if (definition.value.Ingress === true) return decideIngress(definition, planning);
+  } else if (node?.reached !== true) return withoutNode(definition, node);
+  return decideBy(definition, planning, {
+    live: planning.live('network', name, node?.name),
+    differences: (live, isRenamed) => differences(definition, live.name, live, planning, isRenamed),
+    create: (target, isRenamed) => create(definition, target, planning, isRenamed, node?.name),
+    refusal() {
+      const users = planning.target.networkUsers.get(name) ?? [];
+      const reason = `A network can be replaced only when it is not in use. Used by: ${list(users)}.`;
+      return users.length > 0 ? cannot(CODES.inUse, reason) : undefined;
+    },
+    replacing: () => ({ reason: 'It is removed, then created from the backup.' }),
+  });
 }
 
 function differences(
@@ -144,47 +132,56 @@ function differences(
   planning: Planning,
   besides = false,
 ): string[] {
-  const expected = expectedOther(definition, name, planning.source.names);
-  const found = differsFrom(expected, live, planning.target.names);
+  const found = differencesAs(definition, name, live, planning);
   // Who let the engine choose other addresses has them.
   const isFree = besides || accepts(planning.choices, CODES.subnetTaken);
   return isFree ? found.filter((path) => !ADDRESSES.test(path)) : found;
 }
 
+/** @param node of the target, for a network that only one engine has */
 function create(
   definition: Definition,
   target: string,
   planning: Planning,
   besides = false,
+  node?: string,
 ): Decision {
   const from = settingsOf(definition);
-  if (from !== undefined && planning.available('network', from) === undefined) {
-    return {
-      action: 'cannot',
-      code: CODES.dependencyMissing,
-      reason:
-        `It uses the settings of ${from}, a network on each node, which does not exist and is not ` +
-        `restored. Create it on each node: docker network create --config-only ${from}`,
-    };
+  const lacks = (name: string, on?: string) =>
+    planning.available('network', name, on) === undefined;
+  if (from !== undefined && lacks(from) && lacks(from, definition.node)) {
+    const reason =
+      node === undefined
+        ? `It uses the settings of ${from}, a network on each node, which does not exist and is not ` +
+          `restored. Create it on each node: docker network create --config-only ${from}`
+        : `It takes its settings from the network ${from}, which does not exist and is not restored.`;
+    return cannot(CODES.dependencyMissing, reason);
   }
-  const clash = takenSubnet(definition, target, planning);
-  if (clash === undefined) return { action: 'create' };
-  const { subnet, network } = clash;
-  if (besides || accepts(planning.choices, CODES.subnetTaken)) {
-    return {
-      action: 'create',
-      code: CODES.subnetTaken,
-      reason: `Its subnet ${subnet} is that of ${network}: it gets other addresses.`,
-    };
+  const others = usedSubnets(planning, node).filter(({ network }) => network !== target);
+  for (const subnet of subnetsOf(definition.value)) {
+    const network = others.find((one) => overlap(one.subnet, subnet))?.network;
+    if (network === undefined) continue;
+    if (besides || accepts(planning.choices, CODES.subnetTaken)) {
+      const owner = node === undefined ? network : `the network ${network}`;
+      const reason = `Its subnet ${subnet} is that of ${owner}: it gets other addresses.`;
+      return { action: 'create', code: CODES.subnetTaken, reason };
+    }
+    const taken = `Its subnet ${subnet} is that of the network ${network}`;
+    const reason =
+      node === undefined
+        ? `${taken}: Docker would create it, but it would never start. If you accept this, it gets other addresses.`
+        : `${taken}. If you accept this, it gets other addresses, and containers with a fixed address can't join it.`;
+    return cannot(CODES.subnetTaken, reason, { acceptable: true });
   }
-  return {
-    action: 'cannot',
-    code: CODES.subnetTaken,
-    acceptable: true,
-    reason:
-      `Its subnet ${subnet} is that of the network ${network}: Docker would create it, but it would never start. ` +
-      'If you accept this, it gets other addresses.',
-  };
+  return { action: 'create' };
+}
+
+/** The subnets of the swarm, or those of one engine. */
+function usedSubnets({ target }: Planning, node: string | undefined) {
+  if (node === undefined) return target.subnets;
+  return target.definitions
+    .filter((live) => live.kind === 'network' && live.node === node)
+    .flatMap(({ name, value }) => subnetsOf(value).map((subnet) => ({ network: name, subnet })));
 }
 
 /**
@@ -206,37 +203,17 @@ function decideIngress(definition: Definition, planning: Planning): Decision {
     kind === 'service' && publishes(value) ? [service] : [],
   );
   if (users.length > 0) {
-    return {
-      action: 'cannot',
-      code: CODES.inUse,
+    return cannot(CODES.inUse, `${reason} Ports are published through it by ${list(users)}.`, {
       differences: found,
-      reason: `${reason} Ports are published through it by ${list(users)}.`,
-    };
+    });
   }
-  return {
-    action: 'update',
-    differences: found,
-    destructive: true,
-    reason: `It replaces ${ingress.name}.`,
-  };
+  return overwrite(found, `It replaces ${ingress.name}.`);
 }
 
 function publishes(service: unknown): boolean {
-  const ports = listAt(objectAt(objectAt(service, 'Spec'), 'EndpointSpec'), 'Ports');
+  const ports = listAt(service, 'Spec', 'EndpointSpec', 'Ports');
   return ports.some((port) => textAt(port, 'PublishMode') !== 'host');
 }
 
-/** The network that has one of its addresses already; itself does not count. */
-function takenSubnet(definition: Definition, target: string, { target: { subnets } }: Planning) {
-  for (const subnet of subnetsOf(definition.value)) {
-    const clash = subnets.find((one) => one.network !== target && overlap(one.subnet, subnet));
-    if (clash !== undefined) return { subnet, network: clash.network };
-  }
-  return undefined;
-}
-
 /** A few names, and how many more. */
-export function list(names: readonly string[]): string {
-  const more = names.length - 3;
-  return names.slice(0, 3).join(', ') + (more > 0 ? ` and ${more} more` : '');
-}
+export const list = (names: readonly string[]): string => someText(names, 3);

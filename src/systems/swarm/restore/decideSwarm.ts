@@ -1,8 +1,17 @@
+import { defined } from '../../../core/defined';
 import { policyOf } from '../../../core/restoreChoices';
 import { objectAt, picked, textAt, without, type JsonObject } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import { differences, portable } from '../archive/portable';
-import { CODES, withoutNode, type Decision, type Planning, type TargetNode } from './model';
+import {
+  cannot,
+  CODES,
+  overwrite,
+  withoutNode,
+  type Decision,
+  type Planning,
+  type TargetNode,
+} from './model';
 import { replayBody, type TargetIds } from '../archive/replayBody';
 
 const nobody = (): undefined => undefined;
@@ -57,7 +66,7 @@ export function decideSwarm(definition: Definition, planning: Planning): Decisio
   if (!target.swarm) {
     const address = choices.answers?.initSwarm ?? '';
     if (target.state !== 'inactive' || address === '') {
-      return { action: 'cannot', code: 'notInSwarm', reason: 'The engine is in no swarm.' };
+      return cannot('notInSwarm', 'The engine is in no swarm.');
     }
     return {
       action: 'create',
@@ -107,34 +116,23 @@ export function decideNode(definition: Definition, planning: Planning): Decision
   const live = objectAt(planning.live('node', node.name)?.value, 'Spec');
   const found = differencesOf(wanted, live);
   const role = roleNote(wanted, live);
-  const said = (reason?: string) => {
-    const text = [reason, role].filter((part) => part !== undefined).join(' ');
-    return text === '' ? {} : { reason: text };
+  const decided = (decision: Decision): Decision => {
+    const reason = [decision.reason, role].filter((part) => part !== undefined).join(' ');
+    return { ...decision, ...mapped, ...defined({ reason: reason || undefined }) };
   };
-  if (found.length === 0) return { action: 'leave', ...mapped, ...said() };
+  if (found.length === 0) return decided({ action: 'leave' });
   const adds = found.filter(({ change }) => change === 'adds').map(({ path }) => path);
-  const takes = found.filter(({ change }) => change !== 'adds');
   const differences = found.map(({ path }) => path);
   // A node that this restore itself makes has nothing of its own.
-  const isNew = !target.swarm;
-  if (isNew || takes.length === 0) {
-    return {
-      action: 'update',
-      ...mapped,
-      differences,
-      ...said(`It gets ${adds.join(', ') || 'its availability'}.`),
-    };
+  if (!target.swarm || adds.length === found.length) {
+    const reason = `It gets ${adds.join(', ') || 'its availability'}.`;
+    return decided({ action: 'update', differences, reason });
   }
   if (policyOf(choices, definition.id) === 'replace') {
-    return {
-      action: 'update',
-      ...mapped,
-      differences,
-      destructive: true,
-      ...said('Its labels and availability are changed to those in the backup.'),
-    };
+    const reason = 'Its labels and availability are changed to those in the backup.';
+    return decided(overwrite(differences, reason));
   }
-  return { action: 'conflict', code: CODES.differs, ...mapped, differences, ...said() };
+  return decided({ action: 'conflict', code: CODES.differs, differences });
 }
 
 function differencesOf(wanted: JsonObject, live: JsonObject) {
@@ -169,12 +167,8 @@ export function nodeBody(definition: Definition, live: JsonObject, replace: bool
 }
 
 /** Labels of each node once the chosen changes are made, by its name. */
-export function labelsAfter(
-  node: TargetNode,
-  definition: Definition | undefined,
-  decision: Decision | undefined,
-): Labels {
-  if (definition === undefined || decision?.action !== 'update') return node.labels;
-  const wanted = labelsIn(objectAt(definition.value, 'Spec'));
+export function labelsAfter(node: TargetNode, { value }: Definition, decision: Decision): Labels {
+  if (decision.action !== 'update') return node.labels;
+  const wanted = labelsIn(value.Spec);
   return decision.destructive === true ? wanted : { ...node.labels, ...wanted };
 }

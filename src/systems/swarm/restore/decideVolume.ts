@@ -6,12 +6,15 @@ import { definitionId, type Definition } from '../archive/layout';
 import { INCOMPLETE } from '../archive/checker';
 import { listText } from '../../../text/figures';
 import type { MountedBy } from '../unnamedVolumes';
+import { differencesAs } from './expected';
 import {
-  underOtherName,
-  withoutNode,
   accepts,
   answered,
+  cannot,
   CODES,
+  overwrite,
+  underOtherName,
+  withoutNode,
   type Decision,
   type Planning,
   type SourceContent,
@@ -20,7 +23,6 @@ import {
 } from './model';
 import { list } from './decideNetwork';
 import { isJob } from './decideService';
-import { differsFrom, expectedOther } from './expected';
 import { KEEP_UNNAMED, userOfUnnamed } from './unnamed';
 
 /** What a volume gets: its definition, and its content where the backup has it. */
@@ -33,7 +35,7 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
   const user = answered(choices, KEEP_UNNAMED) ? undefined : userOfUnnamed(source, definition);
   const lacking = lackingOf(definition, content, planning);
   if (lacking !== undefined) {
-    return { action: 'cannot', code: CODES.noContent, reason: lacking };
+    return cannot(CODES.noContent, lacking);
   }
   if (content?.refused !== undefined) {
     return { action: 'cannot', ...size, code: CODES.unsafeContent, reason: content.refused };
@@ -53,10 +55,11 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
       isHalf ? 'An earlier restore was interrupted, so the volume is created again.' : undefined,
     );
   }
-  const found =
-    live === undefined
-      ? []
-      : differences(definition, definition.name, live, state, content, planning);
+  const differences = (other: Definition, has: VolumeState): string[] => {
+    const paths = differencesAs(definition, other.name, other, planning);
+    return content === undefined || has === 'same' ? paths : [...paths, 'content'];
+  };
+  const found = live === undefined ? [] : differences(live, state);
   if (explicit === undefined && live !== undefined && found.length === 0) {
     return { action: 'leave', ...size };
   }
@@ -70,7 +73,7 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
         const there = stateOf(other.name, node, planning);
         // A copy that an earlier run has made is not made once more because somebody works with it.
         const kept = there === 'restored' ? 'same' : there;
-        return differences(definition, other.name, other, kept, content, planning).length === 0;
+        return differences(other, kept).length === 0;
       },
       create: (target) => ({ ...make(definition, content), target }),
     });
@@ -84,12 +87,11 @@ function otherContent({ service, path }: MountedBy, isSkipped: boolean): Decisio
   if (isSkipped) {
     return { action: 'conflict', code: CODES.differs, differences: ['content'], reason };
   }
-  return {
-    action: 'cannot',
-    code: CODES.dependencyMissing,
-    differences: ['content'],
-    reason: `${reason} Restore the service as well, with "replace", or give this volume a name.`,
-  };
+  return cannot(
+    CODES.dependencyMissing,
+    `${reason} Restore the service as well, with "replace", or give this volume a name.`,
+    { differences: ['content'] },
+  );
 }
 
 /** Why a volume counts as another, where its differences do not say it. */
@@ -121,20 +123,11 @@ function existing(
     return { action: 'conflict', code: CODES.differs, differences: found, ...defined({ reason }) };
   }
   if (content === undefined && !isInMemory(definition)) {
-    return {
-      action: 'cannot',
-      code: CODES.noContent,
-      differences: found,
-      reason: 'Its content is not in the backup, so the existing data would be lost.',
-    };
+    const reason = 'Its content is not in the backup, so the existing data would be lost.';
+    return cannot(CODES.noContent, reason, { differences: found });
   }
   if (users.length === 0) {
-    return {
-      action: 'update',
-      differences: found,
-      destructive: true,
-      reason: 'The volume and all its data are deleted and created again.',
-    };
+    return overwrite(found, 'The volume and all its data are deleted and created again.');
   }
   const stops = servicesToStop(users, planning);
   if (!accepts(planning.choices, CODES.volumeInUse) && stops !== undefined) {
@@ -150,15 +143,10 @@ function existing(
     };
   }
   if (!accepts(planning.choices, CODES.volumeInUse)) {
-    return {
-      action: 'cannot',
-      code: CODES.volumeInUse,
-      acceptable: true,
-      differences: found,
-      reason:
-        `It is used by ${list(users)}. Stop them first. If you accept this, the content is restored while the volume is in ` +
-        'use, and files that are not in the backup stay.',
-    };
+    const reason =
+      `It is used by ${list(users)}. Stop them first. If you accept this, the content is restored while the volume is in ` +
+      'use, and files that are not in the backup stay.';
+    return cannot(CODES.volumeInUse, reason, { acceptable: true, differences: found });
   }
   return {
     action: 'update',
@@ -183,7 +171,7 @@ function servicesToStop(users: readonly string[], planning: Planning): string[] 
 
 /** Whether a volume's data is in memory: it is gone as soon as no container uses the volume. */
 export function isInMemory({ value }: Pick<Definition, 'value'>): boolean {
-  const type = textAt(objectAt(value, 'Options'), 'type');
+  const type = textAt(value, 'Options', 'type');
   return (textAt(value, 'Driver') ?? 'local') === 'local' && (type === 'tmpfs' || type === 'ramfs');
 }
 
@@ -234,12 +222,8 @@ function elsewhere(
   );
   if (content === undefined || device === undefined || isLive !== undefined) return undefined;
   if (accepts(planning.choices, CODES.mountedElsewhere)) return undefined;
-  return {
-    action: 'cannot',
-    code: CODES.mountedElsewhere,
-    acceptable: true,
-    reason: `Its data is stored at ${maskSharePasswords(device)}, outside Docker, and would be overwritten.`,
-  };
+  const reason = `Its data is stored at ${maskSharePasswords(device)}, outside Docker, and would be overwritten.`;
+  return cannot(CODES.mountedElsewhere, reason, { acceptable: true });
 }
 
 /** Where a volume's data lies, when that is not the engine's own folder. */
@@ -250,22 +234,6 @@ export function deviceOf({ value }: Pick<Definition, 'value'>): string | undefin
   if (device !== undefined && device !== '' && device !== 'tmpfs') return device;
   const driver = textAt(value, 'Driver') ?? 'local';
   return driver === 'local' ? undefined : `its driver ${driver}`;
-}
-
-function differences(
-  definition: Definition,
-  name: string,
-  live: Definition,
-  state: VolumeState,
-  content: SourceContent | undefined,
-  planning: Planning,
-): string[] {
-  const found = differsFrom(
-    expectedOther(definition, name, planning.source.names),
-    live,
-    planning.target.names,
-  );
-  return content === undefined || state === 'same' ? found : [...found, 'content'];
 }
 
 function usersOf({ name }: Definition, node: TargetNode, { target }: Planning): readonly string[] {

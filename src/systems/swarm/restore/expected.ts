@@ -61,7 +61,7 @@ function volumeName(planning: Planning, wanted: string): string | undefined {
 }
 
 /** Any other definition as it will be under that name. */
-export function expectedOther(definition: Definition, name: string, names: NameMap): Portable {
+function expectedOther(definition: Definition, name: string, names: NameMap): Portable {
   const form = portable(definition, names);
   if (definition.kind === 'swarm' || definition.kind === 'node') return form;
   return { ...form, name, body: { ...form.body, Name: name } };
@@ -75,4 +75,14 @@ export function differsFrom(expected: Portable, live: Definition, names: NameMap
 /** A copy of the definition's own JSON. */
 export function valueOf(definition: Definition): JsonObject {
   return copyOf(definition.value as JsonObject) as JsonObject;
+}
+
+/** Where an existing object differs from a definition that is restored under that name. */
+export function differencesAs(
+  definition: Definition,
+  name: string,
+  live: Definition,
+  { source, target }: Planning,
+): string[] {
+  return differsFrom(expectedOther(definition, name, source.names), live, target.names);
 }

@@ -1,7 +1,8 @@
 import type { Readable } from 'node:stream';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
-import type { ItemSelector, ChangeResult } from '../../../core/model';
+import type { ChangeResult, ItemSelector } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
+import { info } from '../../../core/planLines';
 import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../core/ports';
 import { isActive } from '../../../core/restoreChoices';
 import { swarmErrors } from '../../shared/docker/cluster/errors';
@@ -69,13 +70,11 @@ export async function planFiles(
   return {
     changes,
     items: [
-      {
-        severity: 'info',
-        code: 'swarm.rest',
-        title: 'All other files stay as they are',
-        detail:
-          'Restart programs that have one of these files open, because they still use the old file.',
-      },
+      info(
+        'swarm.rest',
+        'All other files stay as they are',
+        'Restart programs that have one of these files open, because they still use the old file.',
+      ),
     ],
     safety:
       touched.size === 0

@@ -1,6 +1,8 @@
 import { defined } from '../../../core/defined';
 import type { PlannedChange, PlanQuestion, RestorePlanItem } from '../../../core/plan';
-import { listAt, objectAt } from '../archive/jsonValues';
+import { blocker, info, warning } from '../../../core/planLines';
+import { isActive } from '../../../core/restoreChoices';
+import { listAt, objectAt, valueAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import { dumpsInstead } from '../dumps/dumpsInstead';
 import { raftNote } from '../raftState';
@@ -12,18 +14,16 @@ import { answered, CODES, type PlanInput } from './model';
 import { nodeOf, nodesOf } from './planner';
 
 /** Which nodes take the place of which, and which are missing. */
-function nodeItems(input: PlanInput, changes: readonly PlannedChange[]): RestorePlanItem[] {
+function* nodeItems(
+  input: PlanInput,
+  changes: readonly PlannedChange[],
+): Iterable<RestorePlanItem> {
   const { target } = input;
-  const items: RestorePlanItem[] = [];
   const missing: string[] = [];
   for (const name of nodesOf(input.source)) {
     const node = nodeOf(name, input);
     if (node !== undefined && node.name !== name) {
-      items.push({
-        severity: 'info',
-        code: 'swarm.nodeMapped',
-        title: `Node ${node.name} replaces ${name}`,
-      });
+      yield info('swarm.nodeMapped', `Node ${node.name} replaces ${name}`);
     }
     const wanted = changes.some(
       ({ id, chosen, code }) =>
@@ -38,27 +38,25 @@ function nodeItems(input: PlanInput, changes: readonly PlannedChange[]): Restore
     label: reached ? name : `${name} (its engine is not connected)`,
   }));
   if (missing.length > 0) {
-    items.push({
-      severity: 'warning',
-      code: 'swarm.nodeMissing',
-      title: `Missing or not connected: ${list(missing)}`,
-      detail: 'Their objects are not restored, unless you choose replacement nodes.',
-      questions: missing.map((name) => ({
-        answer: `node:${name}`,
-        title: `Replacement for node ${name}`,
-        options,
-      })),
-    });
+    const questions = missing.map((name) => ({
+      answer: `node:${name}`,
+      title: `Replacement for node ${name}`,
+      options,
+    }));
+    yield warning(
+      'swarm.nodeMissing',
+      `Missing or not connected: ${list(missing)}`,
+      'Their objects are not restored, unless you choose replacement nodes.',
+      { questions },
+    );
   }
   if (target.unreached.length > 0) {
-    items.push({
-      severity: 'warning',
-      code: 'swarm.engineUnreached',
-      title: 'Could not connect to all configured engines',
-      detail: target.unreached.join('; '),
-    });
+    yield warning(
+      'swarm.engineUnreached',
+      'Could not connect to all configured engines',
+      target.unreached.join('; '),
+    );
   }
-  return items;
 }
 
 /** Whether it needs a swarm: volumes, containers and networks that stand with their node do not. */
@@ -67,28 +65,26 @@ function needsSwarm({ id, kind }: PlannedChange): boolean {
 }
 
 /** Whether there is a swarm that takes objects, and how it differs from the backup's. */
-function swarmItems(
+function* swarmItems(
   { target, source, choices }: PlanInput,
   changes: readonly PlannedChange[],
   addresses: readonly string[],
-): RestorePlanItem[] {
+): Iterable<RestorePlanItem> {
   const needs = changes.some((change) => change.chosen && needsSwarm(change));
   const { name } = target.engine;
   if (!target.swarm && needs) {
     if (target.state !== 'inactive') {
       const isLocked = target.state === 'locked';
-      return [
-        {
-          severity: 'blocker',
-          code: isLocked ? 'swarm.locked' : 'swarm.noManager',
-          title: isLocked
-            ? `The swarm of ${name} is locked`
-            : `The engine of ${name} can't list the swarm's objects`,
-          detail: isLocked
-            ? 'Unlock it with docker swarm unlock and its unlock key.'
-            : 'Use the engine of a manager whose swarm has a leader. If there is none, recover the swarm.',
-        },
-      ];
+      yield blocker(
+        isLocked ? 'swarm.locked' : 'swarm.noManager',
+        isLocked
+          ? `The swarm of ${name} is locked`
+          : `The engine of ${name} can't list the swarm's objects`,
+        isLocked
+          ? 'Unlock it with docker swarm unlock and its unlock key.'
+          : 'Use the engine of a manager whose swarm has a leader. If there is none, recover the swarm.',
+      );
+      return;
     }
     const address = choices.answers?.initSwarm ?? '';
     if (address === '') {
@@ -99,46 +95,39 @@ function swarmItems(
         action: 'Create a swarm on this engine',
         ...defined({ value: proposed }),
       };
-      return [
-        {
-          severity: 'blocker',
-          code: 'swarm.notInSwarm',
-          title: `The engine of ${name} is in no swarm`,
-          detail: `A swarm can be created on it, or join it to one first. A new swarm keeps the address at which its nodes reach each other, so it is asked: an IP address of this machine that they all can reach${proposed === undefined ? '; none can be told from here.' : '.'}`,
-          questions: [question],
-        },
-      ];
+      yield blocker(
+        'swarm.notInSwarm',
+        `The engine of ${name} is in no swarm`,
+        `A swarm can be created on it, or join it to one first. A new swarm keeps the address at which its nodes reach each other, so it is asked: an IP address of this machine that they all can reach${proposed === undefined ? '; none can be told from here.' : '.'}`,
+        { questions: [question] },
+      );
+      return;
     }
   }
-  const items: RestorePlanItem[] = [];
   const was = source.manifest.swarm;
   if (was !== undefined && target.swarmId !== undefined && was.id !== target.swarmId) {
-    items.push({
-      severity: 'info',
-      code: 'swarm.otherSwarm',
-      title: 'The backup is of another swarm',
-      detail: `IDs are converted from swarm ${was.id} to ${target.swarmId}.`,
-    });
+    yield info(
+      'swarm.otherSwarm',
+      'The backup is of another swarm',
+      `IDs are converted from swarm ${was.id} to ${target.swarmId}.`,
+    );
   }
   const live = target.definitions.find(({ kind }) => kind === 'swarm');
   const isLocked = live !== undefined && isAutolocked(objectAt(live.value, 'Spec'));
   if (was?.autolock === true && !isLocked) {
-    items.push({
-      severity: 'warning',
-      code: 'swarm.autolock',
-      title: 'Autolock was on in the backup, and is off in this swarm',
-      detail: 'A restore does not change this. To turn it on: docker swarm update --autolock=true',
-    });
+    yield warning(
+      'swarm.autolock',
+      'Autolock was on in the backup, and is off in this swarm',
+      'A restore does not change this. To turn it on: docker swarm update --autolock=true',
+    );
   }
   if (source.manifest.raft !== undefined) {
-    items.push({
-      severity: 'info',
-      code: 'swarm.raftNotUsed',
-      title: 'The Raft state in the backup is not restored',
-      detail: `A restore creates the objects one by one. ${raftNote(source.manifest.raft)} By hand: docs/swarm-recovery.md.`,
-    });
+    yield info(
+      'swarm.raftNotUsed',
+      'The Raft state in the backup is not restored',
+      `A restore creates the objects one by one. ${raftNote(source.manifest.raft)} By hand: docs/swarm-recovery.md.`,
+    );
   }
-  return items;
 }
 
 /** What has to be known before a restore; a blocker stops all of it. */
@@ -147,7 +136,7 @@ export function planItems(
   changes: readonly PlannedChange[],
   addresses: readonly string[],
 ): RestorePlanItem[] {
-  const work = changes.filter((c) => c.chosen && (c.action === 'create' || c.action === 'update'));
+  const work = changes.filter(isActive);
   const definitions = new Map(input.source.definitions.map((one) => [one.id, one]));
   const services = work.flatMap(({ id, kind }) => {
     const definition = definitions.get(id);
@@ -170,102 +159,80 @@ function hostileItems({ source }: PlanInput): RestorePlanItem[] {
   return [...source.contents.values()].flatMap(({ folder, refused }) =>
     refused === undefined || !/^snapshot\.(escapes|bomb|badName)\b/.test(refused)
       ? []
-      : [
-          {
-            severity: 'blocker' as const,
-            code: 'swarm.hostile',
-            title: `The backup has unusual content in ${folder}`,
-            detail: refused,
-          },
-        ],
+      : [blocker('swarm.hostile', `The backup has unusual content in ${folder}`, refused)],
   );
 }
 
-function versionItems({ source, target }: PlanInput): RestorePlanItem[] {
+function* versionItems({ source, target }: PlanInput): Iterable<RestorePlanItem> {
   const [was, is] = [source.manifest.engine.version, target.engine.version];
   const major = (version: string) => version.split('.').slice(0, 2).join('.');
-  if (major(was) === major(is)) return [];
+  if (major(was) === major(is)) return;
   const isOlder = is.localeCompare(was, 'en', { numeric: true }) < 0;
-  return [
-    {
-      severity: isOlder ? 'warning' : 'info',
-      code: 'swarm.engineVersion',
-      title: `The backup was made with Docker ${was}, and the target has ${is}`,
-      detail: isOlder
-        ? 'An older engine may ignore newer settings. Differences are reported after the restore.'
-        : 'Differences are reported after the restore.',
-    },
-  ];
+  yield {
+    severity: isOlder ? 'warning' : 'info',
+    code: 'swarm.engineVersion',
+    title: `The backup was made with Docker ${was}, and the target has ${is}`,
+    detail: isOlder
+      ? 'An older engine may ignore newer settings. Differences are reported after the restore.'
+      : 'Differences are reported after the restore.',
+  };
 }
 
-function leftItems({ source }: PlanInput): RestorePlanItem[] {
+function* leftItems({ source }: PlanInput): Iterable<RestorePlanItem> {
   const { left } = source.manifest;
-  if (left.length === 0) return [];
+  if (left.length === 0) return;
   const words = left.map(({ kind, name, node, message }) => {
     const where = node === undefined ? '' : ` on ${node}`;
     return `${kind} ${name}${where}: ${message}`;
   });
-  return [
-    {
-      severity: left.some(({ reason }) => reason !== 'notChosen') ? 'warning' : 'info',
-      code: 'swarm.left',
-      title: `The backup does not contain the whole cluster (missing: ${left.length})`,
-      detail: words.join('; '),
-    },
-  ];
+  yield {
+    severity: left.some(({ reason }) => reason !== 'notChosen') ? 'warning' : 'info',
+    code: 'swarm.left',
+    title: `The backup does not contain the whole cluster (missing: ${left.length})`,
+    detail: words.join('; '),
+  };
 }
 
-function secretItems(changes: readonly PlannedChange[]): RestorePlanItem[] {
+function* secretItems(changes: readonly PlannedChange[]): Iterable<RestorePlanItem> {
   const missing = changes.filter(({ chosen, code }) => chosen && code === CODES.payloadMissing);
-  if (missing.length === 0) return [];
-  return [
-    {
-      severity: 'warning',
-      code: 'swarm.secretsNeeded',
-      title:
-        missing.length === 1
-          ? 'The value of one secret is needed'
-          : `The values of ${missing.length} secrets are needed`,
-      detail: `Docker never reveals ${missing.length === 1 ? 'it' : 'them'}: ${list(missing.map(({ name }) => name))}.`,
-    },
-  ];
+  if (missing.length === 0) return;
+  yield warning(
+    'swarm.secretsNeeded',
+    missing.length === 1
+      ? 'The value of one secret is needed'
+      : `The values of ${missing.length} secrets are needed`,
+    `Docker never reveals ${missing.length === 1 ? 'it' : 'them'}: ${list(missing.map(({ name }) => name))}.`,
+  );
 }
 
-function serviceItems({ choices }: PlanInput, services: readonly Definition[]): RestorePlanItem[] {
-  const items: RestorePlanItem[] = [];
+function* serviceItems(
+  { choices }: PlanInput,
+  services: readonly Definition[],
+): Iterable<RestorePlanItem> {
   const dynamic = answered(choices, 'pinPorts') ? [] : services.filter(hasDynamicPort);
   if (dynamic.length > 0) {
-    items.push({
-      severity: 'info',
-      code: 'swarm.dynamicPorts',
-      title: 'Some services get different ports',
-      detail: `Docker chose the ports, and will choose again: ${list(dynamic.map(({ name }) => name))}.`,
-      questions: [
-        {
-          answer: 'pinPorts',
-          title: 'Publish the same ports',
-          value: 'yes',
-          action: 'Keep the Ports',
-        },
-      ],
-    });
+    const question = { answer: 'pinPorts', title: 'Publish the same ports', value: 'yes' };
+    yield info(
+      'swarm.dynamicPorts',
+      'Some services get different ports',
+      `Docker chose the ports, and will choose again: ${list(dynamic.map(({ name }) => name))}.`,
+      { questions: [{ ...question, action: 'Keep the Ports' }] },
+    );
   }
   const jobs = services.filter(isJob);
   if (jobs.length > 0) {
-    items.push({
-      severity: 'warning',
-      code: 'swarm.jobs',
-      title: 'Jobs run again',
-      detail: `${list(jobs.map(({ name }) => name))}. Creating a job also runs it.`,
-    });
+    yield warning(
+      'swarm.jobs',
+      'Jobs run again',
+      `${list(jobs.map(({ name }) => name))}. Creating a job also runs it.`,
+    );
   }
-  return items;
 }
 
 function hasDynamicPort(definition: Definition): boolean {
   const spec = objectAt(definition.value, 'Spec');
-  return listAt(objectAt(spec, 'EndpointSpec'), 'Ports').some((port) => {
-    const number = objectAt({ port }, 'port').PublishedPort ?? 0;
+  return listAt(spec, 'EndpointSpec', 'Ports').some((port) => {
+    const number = valueAt(port, 'PublishedPort') ?? 0;
     return number === 0;
   });
 }

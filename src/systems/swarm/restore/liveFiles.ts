@@ -1,10 +1,10 @@
 import type { Readable } from 'node:stream';
 import * as z from 'zod';
 import { pathBytes } from '../../../core/contents/pathName';
-import { isClusterBackupError } from '../../../core/errors';
+import { hasCode } from '../../../core/errors';
 import { MOUNT } from '../../shared/docker/cluster/helperContainers';
 import type { DockerEngine, EngineReply } from '../../shared/docker/engine/engine';
-import { isStatus } from '../../shared/docker/engine/errors';
+import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { EntryStates, type EntryState } from '../../shared/tar/entryStates';
 import { foldersAbove, type SavedFiles } from './savedFiles';
 
@@ -114,7 +114,7 @@ export class VolumeFiles {
         for (const path of further) await this.read(path, saved);
         return;
       } catch (error) {
-        const isCut = isClusterBackupError(error) && error.code === 'snapshot.truncated';
+        const isCut = hasCode(error, 'snapshot.truncated');
         if (!isCut || tries === TRIES) throw error;
       }
     }
@@ -196,13 +196,8 @@ export class VolumeFiles {
       /[^\w./-]/g,
       (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`,
     );
-    try {
-      const request = { purpose: 'look at files of a volume', bulk, signal: this.signal };
-      const url = `/containers/${this.container}/archive?path=${escaped}`;
-      return await this.engine.stream(url, request);
-    } catch (error) {
-      if (isStatus(error, 404)) return undefined;
-      throw error;
-    }
+    const request = { purpose: 'look at files of a volume', bulk, signal: this.signal };
+    const url = `/containers/${this.container}/archive?path=${escaped}`;
+    return unlessNotFound(this.engine.stream(url, request));
   }
 }

@@ -1,4 +1,5 @@
 import type { PlannedChange, RestorePlanItem } from '../../../core/plan';
+import { info, warning } from '../../../core/planLines';
 import { isActive } from '../../../core/restoreChoices';
 import type { LiveVolume, Target } from './model';
 
@@ -32,20 +33,18 @@ export function lostItems(changes: readonly PlannedChange[], target: Target): Re
   const files = 'Files that the containers wrote outside of volumes are deleted, too.';
   if (lost.length === 0) {
     return [
-      {
-        severity: 'info',
-        code: 'swarm.containersReplaced',
-        title: `New containers are started for ${services.join(', ')}`,
-        detail: 'Files that the old containers wrote outside of volumes are deleted.',
-      },
+      info(
+        'swarm.containersReplaced',
+        `New containers are started for ${services.join(', ')}`,
+        'Files that the old containers wrote outside of volumes are deleted.',
+      ),
     ];
   }
   return [
-    {
-      severity: 'warning',
-      code: 'swarm.unnamedDeleted',
-      title: 'Volumes without a name are deleted with the containers of their services',
-      detail: `${lost.join('; ')}. ${files}`,
-    },
+    warning(
+      'swarm.unnamedDeleted',
+      'Volumes without a name are deleted with the containers of their services',
+      `${lost.join('; ')}. ${files}`,
+    ),
   ];
 }

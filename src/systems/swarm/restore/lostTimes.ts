@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
+import { info } from '../../../core/planLines';
 import { isActive } from '../../../core/restoreChoices';
 import type { PlannedChange, RestorePlanItem } from '../../../core/plan';
 import { counted } from '../../../text/figures';
@@ -51,15 +52,10 @@ export async function isAsRestored(
       if (found !== folder) return undefined;
       const sum = new KeptSum(`The tar of ${folder}`);
       return {
-        write: (chunk) => {
-          sum.push(chunk);
-          return Promise.resolve();
-        },
+        write: (chunk) => sum.push(chunk),
         end: () => {
           saved = sum.finish();
-          return Promise.resolve();
         },
-        abort: () => Promise.resolve(),
       };
     },
   });
@@ -77,11 +73,10 @@ export function lostTimeItems(
   });
   if (volumes.length === 0) return [];
   return [
-    {
-      severity: 'info',
-      code: 'swarm.lostTimes',
-      title: 'Some times of change become 1 January 1970',
-      detail: `Docker can only set times from 1970 to 2262. This affects ${volumes.join(', ')}.`,
-    },
+    info(
+      'swarm.lostTimes',
+      'Some times of change become 1 January 1970',
+      `Docker can only set times from 1970 to 2262. This affects ${volumes.join(', ')}.`,
+    ),
   ];
 }

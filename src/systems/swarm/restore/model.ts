@@ -1,6 +1,8 @@
 import { createHash } from 'node:crypto';
+import { defined } from '../../../core/defined';
 import type { RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
+import { policyOf } from '../../../core/restoreChoices';
 import type { Definition, DefinitionKind, SwarmManifest } from '../archive/layout';
 import type { NameMap } from '../archive/portable';
 
@@ -100,21 +102,7 @@ export interface PlanInput {
 
 /** What a decision adds to a change. */
 export type Decision = Pick<PlannedChange, 'action'> &
-  Partial<
-    Pick<
-      PlannedChange,
-      | 'target'
-      | 'reason'
-      | 'code'
-      | 'acceptable'
-      | 'differences'
-      | 'asks'
-      | 'bytes'
-      | 'destructive'
-      | 'chosen'
-      | 'stops'
-    >
-  >;
+  Partial<Omit<PlannedChange, 'id' | 'kind' | 'name'>>;
 
 /** A plan in the making: objects are decided in the order in which they are made, so needs come first. */
 export interface Planning extends PlanInput {
@@ -158,12 +146,12 @@ export const CODES = {
 export function withoutNode(
   definition: Pick<Definition, 'node'>,
   node: TargetNode | undefined,
-): Decision & { code: string } {
+): Decision {
   const reason =
     node === undefined
       ? `The target has no node ${definition.node ?? ''}. Choose a replacement node.`
       : `The engine of node ${node.name} is not connected. List it under \`engines\`, or choose a replacement node.`;
-  return { action: 'cannot', code: CODES.nodeMissing, reason };
+  return cannot(CODES.nodeMissing, reason);
 }
 
 /** Whether the person goes on in spite of a hindrance. */
@@ -217,9 +205,68 @@ export function underOtherName(
     if (!planning.taken(kind, target, place)) return how.create(target);
     if (++tries >= MAX_TRIES) break;
   }
-  return {
-    action: 'cannot',
-    code: CODES.nameTaken,
-    reason: `The name ${wanted ?? `${name}-restored`} is already in use. Choose another name.`,
-  };
+  const reason = `The name ${wanted ?? `${name}-restored`} is already in use. Choose another name.`;
+  return cannot(CODES.nameTaken, reason);
+}
+
+/** What differs between the kinds that are created, renamed and replaced in the same way. */
+interface KindRules {
+  /** The object of the same name on the target. */
+  live: Definition | undefined;
+  differences(live: Definition, isRenamed: boolean): string[];
+  create(name: string, isRenamed: boolean): Decision;
+  /** Why the existing object can't be replaced. */
+  refusal(live: Definition): Decision | undefined;
+  /** What replacing adds to the decision to create it. */
+  replacing(created: Decision): Partial<Decision>;
+}
+
+/** Creates what is missing, leaves what is the same, and follows the user's choice for what differs. */
+export function decideBy(definition: Definition, planning: Planning, rules: KindRules): Decision {
+  const { id, name } = definition;
+  const { live } = rules;
+  const rename = () =>
+    underOtherName(definition, planning, {
+      same: (other) => rules.differences(other, true).length === 0,
+      create: (target) => ({ ...rules.create(target, true), target }),
+    });
+  if (planning.choices.rename?.[id] !== undefined) return rename();
+  if (live === undefined) return rules.create(name, false);
+  const differences = rules.differences(live, false);
+  if (differences.length === 0) return { action: 'leave' };
+  const policy = policyOf(planning.choices, id);
+  if (policy === 'rename') return rename();
+  if (policy === 'skip') return { action: 'conflict', code: CODES.differs, differences };
+  const made = rules.refusal(live) ?? rules.create(name, false);
+  if (made.action !== 'create') return { ...made, differences };
+  return { ...made, action: 'update', differences, destructive: true, ...rules.replacing(made) };
+}
+
+/** The object can't be restored. */
+export function cannot(code: string, reason: string, more?: Partial<Decision>): Decision {
+  return { action: 'cannot', code, reason, ...more };
+}
+
+/** The existing object is changed, and something of it is lost. */
+export function overwrite(differences: string[], reason: string): Decision {
+  return { action: 'update', differences, destructive: true, reason };
+}
+
+/** What stands in the way of a service or container; what can be accepted is asked. */
+export interface Hindrance {
+  code: string;
+  reason: string;
+  acceptable?: boolean;
+}
+
+/** Creates an object, unless there is a hindrance that the user has not accepted. @param note added if it is created */
+export function createUnless(hindrances: Hindrance[], planning: Planning, note?: string): Decision {
+  const stop =
+    hindrances.find(({ acceptable }) => acceptable !== true) ??
+    hindrances.find(({ code }) => !accepts(planning.choices, code));
+  const reasons = hindrances.map(({ reason }) => reason);
+  if (stop !== undefined) return { action: 'cannot', ...stop, reason: reasons.join(' ') };
+  if (note !== undefined) reasons.push(note);
+  const reason = reasons.join(' ') || undefined;
+  return { action: 'create', ...defined({ code: hindrances[0]?.code, reason }) };
 }

@@ -2,6 +2,7 @@ import type { PlannedChange } from '../../../core/plan';
 import { isActive, policyOf } from '../../../core/restoreChoices';
 import { copyOf, isObject, listAt, objectAt, textAt, type JsonObject } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
+import { findDefinition } from '../archive/layout';
 import { constrainedNode } from '../archive/references';
 import { answered, type PlanInput, type Source } from './model';
 import { nodeOf } from './planner';
@@ -25,9 +26,7 @@ export function nameVolumes(input: Input, services: ReadonlySet<string>): Source
     if (!services.has(service)) continue;
     const mounts = mountsFor(service, volumes, input);
     for (const { names: own } of mounts) for (const [id, name] of own) names.set(id, name);
-    const definition = source.definitions.find(
-      ({ kind, name }) => kind === 'service' && name === service,
-    );
+    const definition = findDefinition(source.definitions, 'service', service);
     if (definition === undefined) continue;
     changed.set(definition.id, withMounts(definition, mounts, pinOf(definition, volumes, input)));
   }
@@ -90,7 +89,7 @@ function withMounts(
   pin: string | undefined,
 ): Definition {
   const value = copyOf(service.value as JsonObject) as JsonObject;
-  const task = objectAt(objectAt(value, 'Spec'), 'TaskTemplate');
+  const task = objectAt(value, 'Spec', 'TaskTemplate');
   const container = objectAt(task, 'ContainerSpec');
   const all = listAt(container, 'Mounts');
   for (const { path, source } of mounts) {
@@ -118,8 +117,8 @@ function pinOf(
   const [first, ...others] = new Set(volumes.map(({ node }) => nodeOf(node, input)));
   if (input.target.nodes.length < 2 || first === undefined || others.length > 0) return undefined;
   if (volumes.every(({ slot }) => slot === undefined)) return undefined;
-  const task = objectAt(objectAt(service.value, 'Spec'), 'TaskTemplate');
-  const constraints = listAt(objectAt(task, 'Placement'), 'Constraints');
+  const task = objectAt(service.value, 'Spec', 'TaskTemplate');
+  const constraints = listAt(task, 'Placement', 'Constraints');
   const isPinned = constraints.some(
     (one) =>
       typeof one === 'string' &&
@@ -143,9 +142,7 @@ export function servicesToName(input: Input, changes: readonly PlannedChange[]):
   if (answered(choices, KEEP_UNNAMED)) return found;
   const stopped = new Set(changes.filter(isActive).flatMap(({ stops = [] }) => stops));
   for (const [service, volumes] of unnamedOf(source)) {
-    const live = target.definitions.find(
-      ({ kind, name }) => kind === 'service' && name === service,
-    );
+    const live = findDefinition(target.definitions, 'service', service);
     const change = changes.find(({ id }) => id === `service/${service}`);
     const own = changes.filter(({ id }) => volumes.some((volume) => volume.id === id));
     const isOurs = (path: string) =>

@@ -5,7 +5,7 @@ const CONSTRAINT = /^\s*([^=!\s]+)\s*(==|!=)\s*(.*?)\s*$/s;
 
 /** Constraints of a service that name a node or a label of one; others are not judged. */
 function placementOf(spec: unknown): string[] {
-  const placement = objectAt(objectAt(spec, 'TaskTemplate'), 'Placement');
+  const placement = objectAt(spec, 'TaskTemplate', 'Placement');
   return listAt(placement, 'Constraints').filter((item) => typeof item === 'string');
 }
 

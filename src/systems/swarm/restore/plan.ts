@@ -1,13 +1,15 @@
-import * as z from 'zod';
 import { isCancellation } from '../../../core/errors';
 import type { BackupScope, ItemSelector } from '../../../core/model';
 import type { Looks, PlannedChange } from '../../../core/plan';
 import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../core/ports';
 import { isActive } from '../../../core/restoreChoices';
-import type { NodeEngine, ReachedEngines } from '../../shared/docker/cluster/engines';
+import { mapLimited } from '../../../vault/files';
+import type { ReachedEngines } from '../../shared/docker/cluster/engines';
 import { RunHelpers } from '../../shared/docker/cluster/helperContainers';
 import { ownAddresses } from '../../shared/docker/cluster/nodes';
-import { isStatus } from '../../shared/docker/engine/errors';
+import { imagesSchema } from '../../shared/docker/cluster/wire';
+import { unlessNotFound } from '../../shared/docker/engine/errors';
+import { readSwarmHead } from '../archive/walkArchive';
 import type { SwarmConnections } from '../connections';
 import { findFiles } from '../containers/applyFile';
 import { containerFacts } from '../containers/facts';
@@ -21,10 +23,10 @@ import { lostVolumes } from './lostData';
 import type { Facts, PlanInput, Source } from './model';
 import { nameVolumes, servicesToName } from './nameVolumes';
 import { nodeOf, planObjects } from './planner';
-import { readSource } from './source';
+import { sourceOf } from './source';
 import { readTarget, type LiveTarget } from './target';
 import { unnamedOf } from './unnamed';
-import { RestoreJournal, volumeStates, type Compared } from './volumeState';
+import { RestoreJournal, volumeStates } from './volumeState';
 
 /** Seconds that a registry may take. */
 const REGISTRY_TIMEOUT = 10;
@@ -32,13 +34,6 @@ const REGISTRY_TIMEOUT = 10;
 const AT_ONCE = 4;
 /** Names that fit into a path (distribution/reference). */
 const NAME = /^[\w][\w.:/@-]{0,510}$/;
-
-const imagesSchema = z.array(
-  z.looseObject({
-    RepoTags: z.array(z.string()).nullish(),
-    RepoDigests: z.array(z.string()).nullish(),
-  }),
-);
 
 /**
  * Looks for images in the engines' lists, then one by one on every engine, as a list does not know every spelling of a
@@ -55,13 +50,10 @@ export async function findImages(
   const listed = total === 0 ? new Set<string>() : await listedOn(reached, signal);
   for (const name of all) if (listed.has(plainName(name))) found.set(name, 'found');
   const waiting = all.filter((name) => !found.has(name));
-  const work = async (): Promise<void> => {
-    for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
-      progress({ phase: 'Looking for images', done: found.size, total, unit: 'records' });
-      found.set(name, (await isThere(name, reached, signal)) ? 'found' : 'missing');
-    }
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  await mapLimited(waiting, AT_ONCE, async (name) => {
+    progress({ phase: 'Looking for images', done: found.size, total, unit: 'records' });
+    found.set(name, (await isThere(name, reached, signal)) ? 'found' : 'missing');
+  });
   return found;
 }
 
@@ -89,7 +81,12 @@ async function isThere(
   signal: AbortSignal,
 ): Promise<boolean> {
   if (!NAME.test(name)) return false;
-  for (const engine of all) if (await isOn(name, engine, signal)) return true;
+  const request = { purpose: 'look for an image', signal };
+  for (const { engine } of all) {
+    const reply = await unlessNotFound(engine.stream(`/images/${name}/json`, request));
+    reply?.body.destroy();
+    if (reply !== undefined) return true;
+  }
   try {
     const { body } = await main.engine.stream(`/distribution/${name}/json`, {
       purpose: 'ask the registry for an image',
@@ -101,20 +98,6 @@ async function isThere(
   } catch (error) {
     if (signal.aborted || isCancellation(error)) throw error;
     return false;
-  }
-}
-
-async function isOn(name: string, { engine }: NodeEngine, signal: AbortSignal): Promise<boolean> {
-  try {
-    const { body } = await engine.stream(`/images/${name}/json`, {
-      purpose: 'look for an image',
-      signal,
-    });
-    body.destroy();
-    return true;
-  } catch (error) {
-    if (isStatus(error, 404)) return false;
-    throw error;
   }
 }
 
@@ -131,26 +114,16 @@ export async function planChanges(
   request: Request,
   context: RunContext,
 ): Promise<ItemisedPlan> {
-  const source = await readSource(request.open, request.content);
+  const source = sourceOf(await readSwarmHead(await request.open()), request.content);
   if (areDumps(request.choices.only)) return planDumps(swarm, source, request, context);
   if (areFiles(request.choices.only, source)) return planFiles(swarm, source, request, context);
   context.progress({ phase: 'Reading the cluster' });
   const reached = await swarm.reach(context.signal, context.log);
   const live = await readTarget(reached, context);
-  const journal = new RestoreJournal(swarm.state);
   const helpers = new RunHelpers(swarm.journals, 'plan', context.log);
-  const compare = (changes: readonly PlannedChange[]) => {
-    const { choices, looks } = request;
-    const { open } = request;
-    return volumeStates(changes, { source, open, live, choices, journal, helpers, looks }, context);
-  };
-  const { changes, input, looks } = await planWith(
-    source,
-    live,
-    request,
-    { compare, helpers },
-    context,
-  ).finally(() => helpers.close());
+  const journal = new RestoreJournal(swarm.state);
+  const planned = planWith(source, live, request, journal, helpers, context);
+  const { changes, input, looks } = await planned.finally(() => helpers.close());
   const items = [
     ...planItems(input, changes, await ownAddresses(reached, context)),
     ...lostTimeItems(changes, source.contents),
@@ -162,11 +135,9 @@ export async function planChanges(
 async function planWith(
   source: Source,
   live: LiveTarget,
-  { choices, payloads }: Pick<Request, 'choices' | 'payloads'>,
-  {
-    compare,
-    helpers,
-  }: { compare: (changes: readonly PlannedChange[]) => Promise<Compared>; helpers: RunHelpers },
+  { choices, payloads, open, looks: before }: Request,
+  journal: RestoreJournal,
+  helpers: RunHelpers,
   context: RunContext,
 ): Promise<{ changes: PlannedChange[]; input: PlanInput; looks: Looks }> {
   let input: PlanInput = {
@@ -177,7 +148,8 @@ async function planWith(
     payloads,
   };
   const first = nameWith(input, unnamedAsSame(input));
-  const { states: contents, looks } = await compare(planObjects(first));
+  const comparison = { source, open, live, choices, journal, helpers, looks: before };
+  const { states: contents, looks } = await volumeStates(planObjects(first), comparison, context);
   input = nameWith(input, contents);
   const second = planObjects({ ...input, facts: { ...input.facts, contents } });
   const definitions = new Map(source.definitions.map((one) => [one.id, one]));

@@ -9,28 +9,31 @@ import {
 } from '../archive/layout';
 import { decideContainer } from '../containers/decide';
 import { decideFile } from '../containers/decideFile';
-import { decideLocalNetwork } from '../containers/localNetwork';
 import { isMountedFile } from '../containers/mountedFiles';
 import { inOrderOfNeed } from '../containers/order';
 import { notRehearsed } from '../containers/rehearsed';
 import { decideData } from './decideData';
 import { decideNetwork } from './decideNetwork';
-import { decideNode, labelsAfter, decideSwarm } from './decideSwarm';
+import { decideNode, decideSwarm, labelsAfter } from './decideSwarm';
 import { decideService } from './decideService';
 import { decideVolume } from './decideVolume';
-import { CODES, type Decision, type PlanInput, type Planning, type TargetNode } from './model';
+import {
+  cannot,
+  CODES,
+  type Decision,
+  type PlanInput,
+  type Planning,
+  type TargetNode,
+} from './model';
 import { hasNewName, nameInBackup } from './unnamed';
 import { withUnnamedNote } from './unnamedNotes';
 
 const DECIDE: Record<DefinitionKind, (definition: Definition, planning: Planning) => Decision> = {
   swarm: decideSwarm,
   node: decideNode,
-  network: (definition, planning) =>
-    (definition.node === undefined ? decideNetwork : decideLocalNetwork)(definition, planning),
-  secret: (definition, planning) =>
-    (definition.node === undefined ? decideData : decideFile)(definition, planning),
-  config: (definition, planning) =>
-    (definition.node === undefined ? decideData : decideFile)(definition, planning),
+  network: decideNetwork,
+  secret: decideData,
+  config: decideData,
   volume: decideVolume,
   service: decideService,
   container: decideContainer,
@@ -157,12 +160,8 @@ class Plan implements Planning {
       const reason = `${name} also replaces ${twin.name}, and gets the settings of that node.`;
       return { ...change, action: 'leave', reason };
     }
-    return {
-      ...change,
-      action: 'cannot',
-      code: CODES.nameTaken,
-      reason: `${twin.id} gets the name ${name} on ${place ?? 'its node'} as well. Give one of them another name.`,
-    };
+    const reason = `${twin.id} gets the name ${name} on ${place ?? 'its node'} as well. Give one of them another name.`;
+    return { ...change, ...cannot(CODES.nameTaken, reason) };
   }
 
   private placeOf(volume: string): string {
@@ -179,7 +178,8 @@ class Plan implements Planning {
       ...defined({ group: stack }),
       ...(hasFixedName(definition) ? {} : { renamable: true }),
     };
-    const decision = notRehearsed(definition, this.choices) ?? DECIDE[kind](definition, this);
+    const decide = isMountedFile(definition) ? decideFile : DECIDE[kind];
+    const decision = notRehearsed(definition, this.choices) ?? decide(definition, this);
     const change = this.withoutTwin(definition, {
       ...base,
       chosen: isChosen(this.choices, base),

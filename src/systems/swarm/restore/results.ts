@@ -1,14 +1,13 @@
-import * as z from 'zod';
 import { defined } from '../../../core/defined';
 import type { PlannedChange } from '../../../core/plan';
 import type { ChangeResult } from '../../../core/model';
 import type { RunContext } from '../../../core/ports';
 import { isActive } from '../../../core/restoreChoices';
 import type { ReachedEngines } from '../../shared/docker/cluster/engines';
-import { nodeSchema } from '../../shared/docker/cluster/wire';
+import { nodesSchema, serviceStatesSchema } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { definitionId } from '../archive/layout';
-import { CODES, type PlanInput, type VolumeState, type Source } from './model';
+import { CODES, type PlanInput, type Source, type VolumeState } from './model';
 import { nodeOf, planObjects } from './planner';
 import { poll } from './work';
 import { isUnnamed } from '../unnamedVolumes';
@@ -126,17 +125,6 @@ export function checkApplied(
 /** Seconds that services have to start before a restore ends. */
 const START_SECONDS = 30;
 
-const servicesSchema = z
-  .array(
-    z.looseObject({
-      Spec: z.looseObject({ Name: z.string() }),
-      ServiceStatus: z
-        .looseObject({ RunningTasks: z.number().nullish(), DesiredTasks: z.number().nullish() })
-        .nullish(),
-    }),
-  )
-  .nullable();
-
 /** How many tasks run, and should. */
 interface Running {
   running: number;
@@ -162,7 +150,7 @@ export async function tellRunning(
   const nodes = await manager.engine.json(
     '/nodes',
     { purpose: 'see whether a node takes tasks', signal: context.signal },
-    z.array(nodeSchema),
+    nodesSchema,
   );
   const isOpen = nodes.some(({ Spec }) => Spec.Availability === 'active');
   const seconds = isOpen ? START_SECONDS : 0;
@@ -181,20 +169,19 @@ async function waitForServices(
   { signal, progress }: Pick<RunContext, 'signal' | 'progress'>,
   seconds: number,
 ): Promise<Map<string, Running>> {
-  let states = new Map<string, Running>();
+  const states = new Map<string, Running>();
   if (names.length === 0) return states;
   const wanted = new Set(names);
   await poll(
     async () => {
       const request = { query: { status: true }, purpose: 'see whether its services run', signal };
-      const services = (await manager.json('/services', request, servicesSchema)) ?? [];
-      states = new Map(
-        services.flatMap(({ Spec, ServiceStatus }) =>
-          wanted.has(Spec.Name) && ServiceStatus !== null && ServiceStatus !== undefined
-            ? [[Spec.Name, toRunning(ServiceStatus)] as const]
-            : [],
-        ),
-      );
+      const services = await manager.json('/services', request, serviceStatesSchema);
+      states.clear();
+      for (const { Spec, ServiceStatus } of services) {
+        if (!wanted.has(Spec.Name) || ServiceStatus === undefined) continue;
+        const { RunningTasks: running = 0, DesiredTasks: desired = 0 } = ServiceStatus;
+        states.set(Spec.Name, { running, desired });
+      }
       const up = [...states.values()].filter(({ running, desired }) => running >= desired).length;
       const phase = `Waiting for services: ${up} of ${states.size} running`;
       progress({ phase, done: up, total: states.size, unit: 'records' });
@@ -203,13 +190,6 @@ async function waitForServices(
     { seconds, every: 0.5, signal },
   );
   return states;
-}
-
-function toRunning(status: {
-  RunningTasks?: number | null | undefined;
-  DesiredTasks?: number | null | undefined;
-}): Running {
-  return { running: status.RunningTasks ?? 0, desired: status.DesiredTasks ?? 0 };
 }
 
 /** Adds to the results of unnamed volumes which service mounts them now. */

@@ -71,10 +71,8 @@ export async function readSavedFiles(
   content: SnapshotReport,
   only: readonly ItemSelector[] | undefined,
 ): Promise<Map<string, SavedFiles>> {
-  const selections = new Map<string, FileSelection>();
   const found = await readStates(await open(), content, (volume) => {
-    const selection = selections.get(volume) ?? new FileSelection(volume, only);
-    selections.set(volume, selection);
+    const selection = new FileSelection(volume, only);
     return selection.paths.size === 0
       ? undefined
       : (path, isFolder) => selection.has(path, isFolder);
@@ -121,16 +119,11 @@ async function readStates(
         isWanted: (path, { type }) => isWanted(path, type === 'directory'),
       });
       return {
-        write: (chunk) => {
-          states.push(chunk);
-          return Promise.resolve();
-        },
+        write: (chunk) => states.push(chunk),
         end: (summary) => {
           refuseOther(volume, summary, checked);
           found.set(volume, files);
-          return Promise.resolve();
         },
-        abort: () => Promise.resolve(),
       };
     },
   });

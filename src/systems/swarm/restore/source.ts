@@ -1,27 +1,17 @@
-import type { Readable } from 'node:stream';
 import { defined } from '../../../core/defined';
 import { coreErrors } from '../../../core/errors';
 import type { SnapshotReport } from '../../../core/ports';
 import type { SwarmHead } from '../archive/headReader';
 import type { ContentSummary } from '../archive/layout';
 import { nameMapOf } from '../archive/portable';
-import { readSwarmHead } from '../archive/walkArchive';
 import { isInMemory } from './decideVolume';
 import type { Source, SourceContent } from './model';
 
 /**
- * Reads what a backup says of its objects, and holds it against what the check found.
+ * What a backup says of its objects, held against what the check found.
  *
  * @throws `core.planChanged` when the bytes are others than those that were checked
  */
-export async function readSource(
-  open: () => Promise<Readable>,
-  content: SnapshotReport,
-): Promise<Source> {
-  return sourceOf(await readSwarmHead(await open()), content);
-}
-
-/** @throws `core.planChanged` */
 export function sourceOf(head: SwarmHead, { facts }: SnapshotReport): Source {
   if (head.sha256 !== facts['headSha256']) {
     throw coreErrors.planChanged({
@@ -38,27 +28,16 @@ export function sourceOf(head: SwarmHead, { facts }: SnapshotReport): Source {
   // What is put into memory is gone before a container sees it.
   const inMemory = new Set(definitions.flatMap((one) => (isInMemory(one) ? one.id : [])));
   const kept = manifest.volumes.filter(({ id }) => !inMemory.has(id));
-  const contents = new Map<string, SourceContent>(
-    kept.map(({ id, folder }) => {
-      const why = refusedOf(folder);
-      const lost = lostTimes.get(folder);
-      const content: SourceContent = {
-        ...{ folder, sha256: undefined, bytes: undefined },
-        ...defined({ lostTimes: lost }),
-      };
-      return [id, { ...content, ...sums.get(folder), ...defined({ refused: why }) }];
-    }),
-  );
+  const contentOf = ({ id, folder }: { id: string; folder: string }): [string, SourceContent] => {
+    const { sha256, bytes } = sums.get(folder) ?? {};
+    const remarks = defined({ lostTimes: lostTimes.get(folder), refused: refusedOf(folder) });
+    return [id, { folder, sha256, bytes, ...remarks }];
+  };
+  const contents = new Map(kept.map(contentOf));
   const secrets = Object.fromEntries(
     [...head.secrets].map(([id, value]) => [id, value.toString('base64')]),
   );
-  const dumps = new Map<string, SourceContent>(
-    (manifest.dumps ?? []).map(({ id, folder }) => {
-      const why = refusedOf(folder);
-      const content = { folder, sha256: undefined, bytes: undefined, ...sums.get(folder) };
-      return [id, { ...content, ...defined({ refused: why }) }];
-    }),
-  );
+  const dumps = new Map(manifest.dumps?.map(contentOf));
   return { manifest, definitions, names: nameMapOf(definitions), contents, dumps, secrets };
 }
 

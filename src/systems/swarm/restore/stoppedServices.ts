@@ -10,6 +10,7 @@ import { containerSchema } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { isStatus } from '../../shared/docker/engine/errors';
 import { textAt } from '../archive/jsonValues';
+import { findDefinition } from '../archive/layout';
 import type { SwarmConnections } from '../connections';
 import { listTasks } from '../volumes';
 import type { LiveTarget } from './target';
@@ -45,7 +46,7 @@ export class StoppedServices {
   async stop(names: readonly string[], { target, reached }: LiveTarget): Promise<void> {
     const { signal, log, progress } = this.context;
     for (const name of names.filter((one) => !this.#stopped.has(one))) {
-      const service = target.definitions.find((one) => one.kind === 'service' && one.name === name);
+      const service = findDefinition(target.definitions, 'service', name);
       const id = textAt(service?.value, 'ID');
       const manager = reached.manager?.engine;
       if (id === undefined || manager === undefined) {

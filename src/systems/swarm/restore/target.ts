@@ -1,12 +1,11 @@
-import * as z from 'zod';
 import type { RunContext } from '../../../core/ports';
+import { containersSchema, ownName } from '../../shared/docker/cluster/wire';
 import { listAt, objectAt, textAt } from '../archive/jsonValues';
 import { definitionId, type Definition } from '../archive/layout';
 import { nameMapOf } from '../archive/portable';
 import type { NodeEngine, ReachedEngines } from '../../shared/docker/cluster/engines';
 import { nodeOf, readDefinitions } from '../definitions';
 import { isHelper } from '../../shared/docker/cluster/helperContainers';
-import { ownName } from '../../shared/docker/cluster/wire';
 import { isUnnamed } from '../unnamedVolumes';
 import { labelsIn } from './decideSwarm';
 import type { LiveVolume, Target, TargetNode } from './model';
@@ -18,29 +17,6 @@ export interface LiveTarget {
   reached: ReachedEngines;
   engines: ReadonlyMap<string, NodeEngine>;
 }
-
-const containersSchema = z
-  .array(
-    z.looseObject({
-      Id: z.string(),
-      Names: z.array(z.string()).nullish(),
-      State: z.string().nullish(),
-      Labels: z.record(z.string(), z.string()).nullish(),
-      Mounts: z
-        .array(
-          z.looseObject({
-            Type: z.string().nullish(),
-            Name: z.string().nullish(),
-            Destination: z.string().nullish(),
-          }),
-        )
-        .nullish(),
-      NetworkSettings: z
-        .looseObject({ Networks: z.record(z.string(), z.unknown()).nullish() })
-        .nullish(),
-    }),
-  )
-  .nullable();
 
 /** Reads what there is where it shall be restored. */
 export async function readTarget(
@@ -90,19 +66,15 @@ function nodesOf(
   definitions: readonly Definition[],
   engines: ReadonlyMap<string, NodeEngine>,
 ): TargetNode[] {
-  return definitions.flatMap(({ kind, name, value }) => {
-    if (kind !== 'node') return [];
-    const spec = objectAt(value, 'Spec');
-    return [
-      {
-        name,
-        id: textAt(value, 'ID'),
-        role: textAt(spec, 'Role') ?? 'worker',
-        labels: labelsIn(spec),
-        reached: engines.has(name),
-      },
-    ];
-  });
+  return definitions
+    .filter(({ kind }) => kind === 'node')
+    .map(({ name, value }) => ({
+      name,
+      id: textAt(value, 'ID'),
+      role: textAt(value, 'Spec', 'Role') ?? 'worker',
+      labels: labelsIn(value.Spec),
+      reached: engines.has(name),
+    }));
 }
 
 /** Engines in no swarm are nodes of their own. */
@@ -141,10 +113,7 @@ function serviceUsers(definitions: readonly Definition[]): Use[] {
   return definitions.flatMap(({ kind, name, value }) => {
     if (kind !== 'service') return [];
     const spec = objectAt(value, 'Spec');
-    const attached = [
-      ...listAt(objectAt(spec, 'TaskTemplate'), 'Networks'),
-      ...listAt(spec, 'Networks'),
-    ];
+    const attached = [...listAt(spec, 'TaskTemplate', 'Networks'), ...listAt(spec, 'Networks')];
     return attached.map((network) => {
       const id = textAt(network, 'Target') ?? '';
       return { user: `service ${name}`, network: networks.get(id) ?? id };
@@ -155,7 +124,7 @@ function serviceUsers(definitions: readonly Definition[]): Use[] {
 /** Containers that use a network or have a volume, stopped ones included: an engine counts them, too. */
 async function usersOn(node: string, { engine }: NodeEngine, signal: AbortSignal): Promise<Use[]> {
   const request = { purpose: 'list its containers', query: { all: 1 }, signal };
-  const containers = (await engine.json('/containers/json', request, containersSchema)) ?? [];
+  const containers = await engine.json('/containers/json', request, containersSchema);
   return containers.flatMap(({ Id, Names, State, Labels, Mounts, NetworkSettings }) => {
     if (isHelper(Labels)) return [];
     const service = Labels?.['com.docker.swarm.service.name'];

@@ -1,4 +1,4 @@
-import { listAt, objectAt, textAt } from '../archive/jsonValues';
+import { listAt, textAt } from '../archive/jsonValues';
 import { definitionId, type Definition } from '../archive/layout';
 import type { MountedBy } from '../unnamedVolumes';
 import type { Source } from './model';
@@ -44,8 +44,7 @@ export function hasNewName(definition: Definition): boolean {
 
 /** The mounts in a service's definition. */
 export function mountsOf(service: Pick<Definition, 'value'>) {
-  const task = objectAt(objectAt(service.value, 'Spec'), 'TaskTemplate');
-  return listAt(objectAt(task, 'ContainerSpec'), 'Mounts');
+  return listAt(service.value, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Mounts');
 }
 
 /** What a service mounts at a path; undefined where that is nothing, or has no name. */

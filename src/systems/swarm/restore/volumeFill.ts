@@ -1,15 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { coreErrors } from '../../../core/errors';
+import { asError } from '../../../core/failures';
 import { BLOCK, giveBack, takeBlock } from '../../../core/lentBlocks';
 import type { PlannedChange } from '../../../core/plan';
-import type { RunContext } from '../../../core/ports';
+import { isFound } from '../../shared/docker/engine/errors';
 import type { ContentSink } from '../archive/walkArchive';
 import { objectAt } from '../archive/jsonValues';
-import { RESTORED_LABEL, type ContentSummary, type Definition } from '../archive/layout';
+import { RESTORED_LABEL, type ContentSummary } from '../archive/layout';
 import type { NameMap } from '../archive/portable';
-import type { DockerEngine } from '../../shared/docker/engine/engine';
-import { isStatus } from '../../shared/docker/engine/errors';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import {
   MOUNT,
@@ -23,17 +22,15 @@ import { TopFolderRenamer } from './topFolder';
 import { NO_IDS } from './decideSwarm';
 import { replayBody } from '../archive/replayBody';
 import { refuseOther } from './source';
+import type { Work } from './work';
 
-export interface VolumeWork {
-  change: PlannedChange;
-  definition: Definition;
+export interface VolumeWork extends Pick<Work, 'change' | 'definition' | 'context'> {
   names: NameMap;
   /** Where it goes. */
   on: NodeEngine;
   content: SourceContent | undefined;
   journal: RestoreJournal;
   helpers: RunHelpers;
-  context: RunContext;
 }
 
 /** Milliseconds that an engine may take to make a volume. */
@@ -56,7 +53,8 @@ export async function makeVolume(
   const { engine } = on;
   const name = change.target ?? change.name;
   const record = await journal.read(engineId(on), name);
-  const isThere = await exists(engine, name, signal);
+  const request = { purpose: 'look for a volume', signal };
+  const isThere = await isFound(engine.json(pathOf(name), request));
   if (change.action === 'update' && change.code === CODES.volumeInUse) {
     if (!isThere) throw changed(change);
     return;
@@ -89,16 +87,6 @@ export async function makeVolume(
     throw changed(change);
   }
   made();
-}
-
-async function exists(engine: DockerEngine, name: string, signal: AbortSignal): Promise<boolean> {
-  try {
-    await engine.json(pathOf(name), { purpose: 'look for a volume', signal });
-    return true;
-  } catch (error) {
-    if (isStatus(error, 404)) return false;
-    throw error;
-  }
 }
 
 function changed({ name, action }: PlannedChange): Error {
@@ -174,16 +162,12 @@ export class VolumeFill implements ContentSink {
       await journal.write(engineId(on), { ...record, state: 'done' });
       this.told(undefined);
     } catch (error) {
-      await this.cleanUp(asError(error));
+      await this.abort(asError(error));
     }
   }
 
-  async abort(error: Error): Promise<void> {
-    await this.cleanUp(error);
-  }
-
   /** What was made for this and is not whole goes away again; the next run begins anew. */
-  private async cleanUp(error: Error): Promise<void> {
+  async abort(error: Error): Promise<void> {
     this.failure ??= error;
     this.stop.abort();
     this.body.destroy(error);
@@ -209,12 +193,9 @@ export class VolumeFill implements ContentSink {
     const volume = change.target ?? change.name;
     const signal = AbortSignal.any([context.signal, this.stop.signal]);
     const own = await helpers.on(on.engine);
-    const container = await own.create({ volume, writable: true }, signal);
-    try {
-      await own.write(container, this.body, { timeout: SETTLE_SECONDS, signal });
-    } finally {
-      await own.remove(container);
-    }
+    await own.use({ volume, writable: true }, signal, (container) =>
+      own.write(container, this.body, { timeout: SETTLE_SECONDS, signal }),
+    );
   }
 
   private drained(): Promise<void> {
@@ -243,8 +224,4 @@ export function filledMessage({ code, action }: PlannedChange): string {
   return action === 'update'
     ? 'Deleted and created again with its content.'
     : 'Created with its content.';
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
 }

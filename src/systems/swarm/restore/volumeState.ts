@@ -12,13 +12,14 @@ import { rm, writeFileAtomic } from '../../../vault/patient';
 import { readText } from '../../../vault/smallFile';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import type { RunHelpers } from '../../shared/docker/cluster/helperContainers';
+import { labelledSchema } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { InnerTar } from '../archive/contentReader';
 import { definitionId, RESTORED_LABEL } from '../archive/layout';
 import { isAsRestored } from './lostTimes';
-import { otherNames, type Source, type SourceContent, type VolumeState } from './model';
+import { otherNames, type SourceContent, type VolumeState } from './model';
 import { nodeOf } from './planner';
-import type { LiveTarget } from './target';
+import type { Work } from './work';
 
 const recordSchema = z.object({
   version: z.literal(2),
@@ -79,10 +80,7 @@ const FRESH = 60_000;
 /** A tar that is longer holds more than one folder. */
 const EMPTY_BYTES = 64 << 10;
 
-const volumeSchema = z.looseObject({
-  CreatedAt: z.string().nullish(),
-  Labels: z.record(z.string(), z.string()).nullish(),
-});
+const volumeSchema = labelledSchema.extend({ CreatedAt: z.string().nullish() });
 
 /** What tells a volume from another one of the same name: what we gave it, or as much as the engine knows. */
 export async function identityOf(
@@ -104,6 +102,14 @@ export function engineId({ info, node }: NodeEngine): string {
   return typeof info['ID'] === 'string' && info['ID'] !== '' ? info['ID'] : node;
 }
 
+interface Comparison extends Pick<Work, 'source' | 'live' | 'choices'> {
+  /** The backup, for volumes that can't be compared by their sums. */
+  open: () => Promise<Readable>;
+  journal: RestoreJournal;
+  helpers: RunHelpers;
+  looks?: Looks | undefined;
+}
+
 /** What volumes hold by the target's id, and what was read to know it. */
 export interface Compared {
   states: Map<string, VolumeState>;
@@ -119,24 +125,7 @@ export interface Compared {
  */
 export async function volumeStates(
   changes: readonly PlannedChange[],
-  {
-    source,
-    open,
-    live,
-    choices,
-    journal,
-    helpers,
-    looks: before = {},
-  }: {
-    source: Source;
-    /** The backup, for volumes that can't be compared by their sums. */
-    open: () => Promise<Readable>;
-    live: LiveTarget;
-    choices: RestoreChoices;
-    journal: RestoreJournal;
-    helpers: RunHelpers;
-    looks?: Looks | undefined;
-  },
+  { source, open, live, choices, journal, helpers, looks: before = {} }: Comparison,
   context: RunContext,
 ): Promise<Compared> {
   const states = new Map<string, VolumeState>();
@@ -185,14 +174,9 @@ function namesToLookAt(
     explicit !== undefined
       ? [explicit]
       : policyOf(choices, id) === 'rename'
-        ? [name, ...firstOf(otherNames(name))]
+        ? [name, otherNames(name).next().value]
         : [name];
   return new Set(target === undefined ? names : [...names, target]);
-}
-
-function firstOf(names: Iterable<string>): string[] {
-  for (const name of names) return [name];
-  return [];
 }
 
 const COMPARED = ['same', 'differs', 'empty'] as const;
@@ -229,15 +213,12 @@ async function compare(
   try {
     passed(0);
     const own = await helpers.on(engine);
-    const container = await own.create({ volume }, signal);
-    try {
+    return await own.use({ volume }, signal, async (container) => {
       const state = await stateOf(await own.read(container, signal), volume, content, passed);
       if (state !== 'differs' || content.lostTimes === undefined) return state;
       const isSame = await isAsRestored(open, content, await own.read(container, signal));
       return isSame ? 'same' : state;
-    } finally {
-      await own.remove(container);
-    }
+    });
   } catch (error) {
     if (signal.aborted || isCancellation(error)) throw error;
     log.warn(`The volume ${volume} could not be compared: ${String(error)}`);

@@ -1,10 +1,8 @@
-import { posix } from 'node:path';
-import { isCancellation } from '../../../core/errors';
+import { isCancellation, messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import type { RunHelpers } from '../../shared/docker/cluster/helperContainers';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import type { Definition } from '../archive/layout';
-import { onlyFile } from '../../shared/docker/engine/onlyFile';
 import { secretFiles } from '../containers/mountedFiles';
 import { MAX_SECRET_BYTES, type SecretValues } from './readMounted';
 
@@ -25,18 +23,12 @@ export async function readSecretFiles(
     if (engine === undefined) continue;
     try {
       const helper = await helpers.on(engine);
-      const container = await helper.create({ folder: posix.dirname(path) }, signal);
-      try {
-        const body = await helper.readFile(container, posix.basename(path), signal);
-        const file = await onlyFile(body, MAX_SECRET_BYTES);
-        if (file === undefined) result.missing.set(id, `${path} is no file, or too large.`);
-        else result.values.set(id, file.bytes);
-      } finally {
-        await helper.remove(container);
-      }
+      const file = await helper.smallFile(path, MAX_SECRET_BYTES, signal);
+      if (file === undefined) result.missing.set(id, `${path} is no file, or too large.`);
+      else result.values.set(id, file.bytes);
     } catch (error) {
       if (signal.aborted || isCancellation(error)) throw error;
-      result.missing.set(id, error instanceof Error ? error.message : String(error));
+      result.missing.set(id, messageOf(error));
     }
   }
   return result;

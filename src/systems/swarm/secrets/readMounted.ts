@@ -1,4 +1,4 @@
-import { isCancellation } from '../../../core/errors';
+import { isCancellation, messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { runInContainer } from '../../shared/docker/engine/exec';
@@ -48,8 +48,8 @@ async function readOne(
   context: RunContext,
 ): Promise<Buffer | string> {
   const spec = objectAt(value, 'Spec');
-  if (textAt(objectAt(spec, 'Driver'), 'Name')) return 'A driver provides its value to each task.';
-  if (textAt(objectAt(spec, 'Templating'), 'Name')) {
+  if (textAt(spec, 'Driver', 'Name')) return 'A driver provides its value to each task.';
+  if (textAt(spec, 'Templating', 'Name')) {
     return 'It is a template, and tasks receive it already filled in.';
   }
   const id = textAt(value, 'ID');
@@ -106,7 +106,7 @@ async function readFrom(
       if (signal.aborted || (isCancellation(error) && !limited.aborted)) throw error;
       reason = limited.aborted
         ? `The container did not answer within ${PATIENCE} seconds.`
-        : `It can't be read in the container: ${error instanceof Error ? error.message : String(error)}`;
+        : `It can't be read in the container: ${messageOf(error)}`;
     }
   }
   return reason;

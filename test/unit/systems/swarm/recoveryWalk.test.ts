@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import type { SwarmNode } from '../../../../src/systems/shared/docker/cluster/wire';
 import { walkOf } from '../../../../src/systems/shared/docker/recovery/steps';
 import {
   hasQuorum,
-  type NodeEntry,
   type SeenEngine,
   type Survey,
 } from '../../../../src/systems/shared/docker/recovery/survey';
@@ -40,8 +40,8 @@ const silent = (number: number): SeenEngine => ({
 function node(
   number: number,
   reachability: 'reachable' | 'unreachable' | undefined,
-  change: Partial<NodeEntry> = {},
-): NodeEntry {
+  change: Partial<SwarmNode> = {},
+): SwarmNode {
   return {
     ID: `id${number}`,
     Version: { Index: 10 + number },
@@ -50,7 +50,7 @@ function node(
     Status: { State: reachability === 'reachable' ? 'ready' : 'down' },
     ManagerStatus:
       reachability === undefined
-        ? null
+        ? undefined
         : { Reachability: reachability, Addr: `${ADDRESSES[number - 1] ?? ''}:2377` },
     ...change,
   };

@@ -1,4 +1,4 @@
-import { isCancellation } from '../../../../core/errors';
+import { isCancellation, messageOf } from '../../../../core/errors';
 import type { ConnectedCluster, Log } from '../../../../core/ports';
 import { openEngine } from '../engine/client';
 import type { DockerEngine } from '../engine/engine';
@@ -108,7 +108,7 @@ export class ClusterEngines {
             return { where, node, found, reason: '' };
           } catch (error) {
             if (isCancellation(error)) throw error;
-            const reason = wordsOf(error);
+            const reason = messageOf(error);
             log?.warn(`Could not connect to the engine ${where}: ${reason}`);
             return { where, node, reason, found: undefined };
           }
@@ -120,7 +120,7 @@ export class ClusterEngines {
     const all = [main];
     const unreached: UnreachedEngine[] =
       first === undefined
-        ? [{ where: 'the main engine', node: undefined, reason: wordsOf(silence) }]
+        ? [{ where: 'the main engine', node: undefined, reason: messageOf(silence) }]
         : [];
     for (const { where, node, found, reason } of others) {
       if (found === undefined) {
@@ -201,10 +201,6 @@ async function identify(engine: DockerEngine, signal: AbortSignal): Promise<Node
     clusterId: swarm?.Cluster?.ID || undefined,
     info,
   };
-}
-
-function wordsOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /** An engine's own id is no help: machines that were copied from one another share it. */

@@ -1,11 +1,12 @@
 import * as z from 'zod';
+import { unlessInvalid } from '../../../../core/failures';
 import { counted } from '../../../../text/figures';
 import { pauseFor } from '../../retry';
 import type { DockerEngine } from '../engine/engine';
 import { isStatus } from '../engine/errors';
 import { swarmErrors } from './errors';
 import type { HeldEntry } from './journal';
-import { objectSchema, serviceSchema, type SwarmService } from './wire';
+import { labelledSchema, objectSchema, serviceSchema, type SwarmService } from './wire';
 
 /** Label of a service that a restore, or a backup of an earlier release, scaled to zero. */
 export const HELD_LABEL = 'cluster-backup.held';
@@ -26,11 +27,7 @@ type Held = z.infer<typeof heldSchema>;
 function heldOf(labels: Readonly<Record<string, string>> | null | undefined): Held | undefined {
   const text = labels?.[HELD_LABEL];
   if (text === undefined) return undefined;
-  try {
-    return heldSchema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  return unlessInvalid(() => heldSchema.parse(JSON.parse(text)));
 }
 
 /** A warning for each service that is still scaled to zero. */
@@ -149,9 +146,7 @@ export async function releaseService(
   return released;
 }
 
-const previousSchema = z.looseObject({
-  PreviousSpec: z.looseObject({ Labels: z.record(z.string(), z.string()).nullish() }).nullish(),
-});
+const previousSchema = z.looseObject({ PreviousSpec: labelledSchema.nullish() });
 
 /** A label that can't be read any more was written by somebody's hand over that of the run which looks. */
 function isHeldBy(

@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
@@ -5,10 +6,11 @@ import * as z from 'zod';
 import { isClusterBackupError } from '../../../../core/errors';
 import type { Log } from '../../../../core/ports';
 import type { DockerEngine } from '../engine/engine';
-import { isStatus } from '../engine/errors';
+import { unlessNotFound } from '../engine/errors';
+import { onlyFile } from '../engine/onlyFile';
 import { swarmErrors } from './errors';
 import { Journal, type RunKind } from './journal';
-import { containerSchema, createdSchema } from './wire';
+import { containerSchema, createdSchema, labelledSchema } from './wire';
 
 /** Label of what a backup or a restore makes on an engine: the run it belongs to. */
 export const RUN_LABEL = 'cluster-backup.run';
@@ -52,9 +54,9 @@ export class HelperContainers {
             Type: 'bind',
             Source: mount.folder,
             // What is to be written there may be the first in its folder.
-            ...(isWritable(mount) ? { BindOptions: { CreateMountpoint: true } } : {}),
+            ...(mount.writable === true ? { BindOptions: { CreateMountpoint: true } } : {}),
           };
-    const mounts = [{ ...source, Target: TARGET, ReadOnly: !isWritable(mount) }];
+    const mounts = [{ ...source, Target: TARGET, ReadOnly: mount.writable !== true }];
     const Id = await this.#make({}, mounts, 'make a container to reach a volume through', signal);
     let labels: VolumeLabels | undefined;
     try {
@@ -107,6 +109,23 @@ export class HelperContainers {
     const path = `/containers/${container}/archive`;
     const request = { query: { path: `${TARGET}/${name}` }, purpose: `read ${name}`, signal };
     return (await this.engine.stream(path, request)).body;
+  }
+
+  /** Creates one for some work, and removes it afterwards. */
+  async use<T>(mount: HelperMount, signal: AbortSignal, work: (id: string) => Promise<T>) {
+    const container = await this.create(mount, signal);
+    try {
+      return await work(container);
+    } finally {
+      await this.remove(container);
+    }
+  }
+
+  /** A file of the engine's machine, as `onlyFile` reads it. @throws as `readFile` */
+  smallFile(path: string, most: number, signal: AbortSignal) {
+    return this.use({ folder: posix.dirname(path) }, signal, async (container) =>
+      onlyFile(await this.readFile(container, posix.basename(path), signal), most),
+    );
   }
 
   /** Whether the engine can mount it: drivers need not. @throws what the engine says */
@@ -175,27 +194,17 @@ export class HelperContainers {
   /** Labels of the volume; undefined where there is none. A folder is there or not: the engine tells. */
   async #labels(mount: HelperMount, signal: AbortSignal): Promise<VolumeLabels | undefined> {
     if (!('volume' in mount)) return {};
-    try {
-      const path = `/volumes/${encodeURIComponent(mount.volume)}`;
-      const request = { purpose: `look at volume ${mount.volume}`, signal };
-      return (await this.engine.json(path, request, labelledSchema)).Labels ?? {};
-    } catch (error) {
-      if (isStatus(error, 404)) return undefined;
-      throw error;
-    }
+    const path = `/volumes/${encodeURIComponent(mount.volume)}`;
+    const request = { purpose: `look at volume ${mount.volume}`, signal };
+    const volume = await unlessNotFound(this.engine.json(path, request, labelledSchema));
+    return volume && (volume.Labels ?? {});
   }
 }
 
 type VolumeLabels = Readonly<Record<string, string>>;
 
-const labelledSchema = z.looseObject({ Labels: z.record(z.string(), z.string()).nullish() });
-
 function nameOf(mount: HelperMount): string {
   return 'volume' in mount ? mount.volume : mount.folder;
-}
-
-function isWritable(mount: HelperMount): boolean {
-  return mount.writable === true;
 }
 
 /** Whether a container was made by us, for a backup or a restore: it uses nothing. */
@@ -209,8 +218,6 @@ function lost(engine: DockerEngine, volume: string) {
   });
 }
 
-const imageSchema = z.looseObject({ Id: z.string() });
-
 /** Removes helper containers that were left at a volume, by whichever run: the engine would not let it go. */
 export async function removeHelpersAt(
   engine: DockerEngine,
@@ -219,19 +226,13 @@ export async function removeHelpersAt(
 ): Promise<void> {
   const filters = JSON.stringify({ label: [RUN_LABEL], volume: [volume] });
   const request = { purpose: 'look for what was left', query: { all: true, filters }, signal };
-  for (const { Id, Mounts } of await engine.json('/containers/json', request, mountedSchema)) {
+  const helpers = await engine.json('/containers/json', request, z.array(containerSchema));
+  for (const { Id, Mounts } of helpers) {
     // An engine that does not know the filter would give all of them.
     if (Mounts?.some(({ Name }) => Name === volume) !== true) continue;
     await remove(engine, `/containers/${Id}`, { force: true, v: false });
   }
 }
-
-const mountedSchema = z.array(
-  z.looseObject({
-    Id: z.string(),
-    Mounts: z.array(z.looseObject({ Name: z.string().nullish() })).nullish(),
-  }),
-);
 
 /** Removes the containers and the image that a run made, and says how many there were. */
 export async function removeLeftovers(
@@ -253,7 +254,7 @@ export async function removeLeftovers(
       await remove(engine, `/containers/${Id}`, { force: true, v: false });
       done.containers++;
     }
-    for (const { Id } of await engine.json('/images/json', request(), z.array(imageSchema))) {
+    for (const { Id } of await engine.json('/images/json', request(), z.array(createdSchema))) {
       await remove(engine, `/images/${encodeURIComponent(Id)}`, { force: true });
       done.images++;
     }
@@ -271,12 +272,8 @@ export async function remove(
   path: string,
   query: Record<string, boolean> = {},
 ): Promise<void> {
-  try {
-    const signal = AbortSignal.timeout(MUST);
-    await engine.json(path, { method: 'DELETE', query, purpose: 'clean up', signal });
-  } catch (error) {
-    if (!isStatus(error, 404)) throw error;
-  }
+  const signal = AbortSignal.timeout(MUST);
+  await unlessNotFound(engine.json(path, { method: 'DELETE', query, purpose: 'clean up', signal }));
 }
 
 /**

@@ -3,9 +3,11 @@ import { mkdir, readdir, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
 import * as z from 'zod';
+import { messageOf } from '../../../../core/errors';
 import type { Log } from '../../../../core/ports';
+import { syncFolder } from '../../../../vault/files';
 import { STALE_MS, startHeartbeat } from '../../../../vault/heartbeat';
-import { open, rm, writeFileAtomic } from '../../../../vault/patient';
+import { rm, writeFileAtomic } from '../../../../vault/patient';
 import { FileLimitError, readText, whyUnreadable } from '../../../../vault/smallFile';
 import { configErrors } from '../../../../core/config/configErrors';
 
@@ -51,9 +53,8 @@ export abstract class RunJournal<E extends { id: string }> {
       this.#heartbeat = startHeartbeat(this.#path);
     } catch (error) {
       this.#isWritable = false;
-      const reason = error instanceof Error ? error.message : String(error);
       log.warn(
-        `The state folder can't be written: ${reason}. If this run is killed, the next one can't clean up after it. To avoid this, set CLUSTER_BACKUP_HOME to a folder that this user can write to.`,
+        `The state folder can't be written: ${messageOf(error)}. If this run is killed, the next one can't clean up after it. To avoid this, set CLUSTER_BACKUP_HOME to a folder that this user can write to.`,
       );
     }
     return this;
@@ -93,14 +94,10 @@ export abstract class RunJournal<E extends { id: string }> {
   async #write(): Promise<void> {
     if (!this.#isWritable) return;
     const { run, since } = this;
-    const common: z.infer<z.ZodObject<typeof journalFields>> = {
-      ...{ version: 1, run, since },
-      pid: process.pid,
-    };
-    const content = { ...common, ...this.content(this.#entries) };
+    const content = { version: 1, run, since, pid: process.pid, ...this.content(this.#entries) };
     // Synced before it is renamed.
     await writeFileAtomic(this.#path, `${JSON.stringify(content)}\n`, { mode: 0o600 });
-    await syncFolder(this.folder);
+    await syncFolder(this.folder).catch(() => undefined);
   }
 }
 
@@ -136,7 +133,7 @@ export async function readRuns<C extends { pid: number }>(
 /** Removes one whose work is done. */
 export async function removeJournal(path: string, folder: string): Promise<void> {
   await rm(path, { force: true });
-  await syncFolder(folder);
+  await syncFolder(folder).catch(() => undefined);
 }
 
 function isRunning(pid: number): boolean {
@@ -145,20 +142,6 @@ function isRunning(pid: number): boolean {
     return true;
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
-}
-
-/** Brings renames and deletions to the disk, where the system can. */
-async function syncFolder(folder: string): Promise<void> {
-  try {
-    const handle = await open(folder, 'r');
-    try {
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
-  } catch {
-    // Not on Windows.
   }
 }
 

@@ -1,4 +1,4 @@
-import { isCancellation } from '../../../../core/errors';
+import { isCancellation, messageOf } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import type { ClusterEngines } from './engines';
 import { removeLeftovers } from './helperContainers';
@@ -50,7 +50,7 @@ export async function resumeRuns(
         );
       } catch (error) {
         if (isCancellation(error)) throw error;
-        left.push(`Service ${entry.name} can't be started now: ${reasonOf(error)}`);
+        left.push(`Service ${entry.name} can't be started now: ${messageOf(error)}`);
       }
     }
     for (const { engine, node } of all) {
@@ -61,7 +61,7 @@ export async function resumeRuns(
       } catch (error) {
         if (isCancellation(error)) throw error;
         left.push(
-          `Temporary objects of ${NAMES[journal.kind]} on ${node} can't be removed now: ${reasonOf(error)}`,
+          `Temporary objects of ${NAMES[journal.kind]} on ${node} can't be removed now: ${messageOf(error)}`,
         );
       }
     }
@@ -74,8 +74,4 @@ export async function resumeRuns(
     );
   }
   return said;
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -6,10 +6,25 @@ import * as z from 'zod';
  */
 
 /** Go writes what is not set as null, or leaves it out: both are undefined here. */
-const given = <T>(value: T): NonNullable<T> | undefined => value ?? undefined;
+const optional = <T extends z.ZodType>(schema: T) =>
+  schema
+    .nullable()
+    .transform((value) => value ?? undefined)
+    .optional();
+const optionalObject = <T extends z.ZodRawShape>(shape: T) => optional(z.looseObject(shape));
+const optionalList = <T extends z.ZodRawShape>(shape: T) => optional(z.array(z.looseObject(shape)));
+
+/** A list, which Go writes as null if it is empty. */
+const list = <T extends z.ZodType>(item: T) =>
+  z
+    .array(item)
+    .nullable()
+    .transform((items) => items ?? []);
 
 const text = z.string();
-const optionalText = z.string().nullish().transform(given);
+const optionalText = optional(text);
+const optionalNumber = optional(z.number());
+const optionalFlag = optional(z.boolean());
 
 export const infoSchema = z.looseObject({
   ID: optionalText,
@@ -19,33 +34,22 @@ export const infoSchema = z.looseObject({
   OSType: optionalText,
   Architecture: optionalText,
   DockerRootDir: optionalText,
-  Swarm: z
-    .looseObject({
-      NodeID: optionalText,
-      NodeAddr: optionalText,
-      LocalNodeState: optionalText,
-      ControlAvailable: z.boolean().nullish().transform(given),
-      Error: optionalText,
-      Managers: z.number().nullish().transform(given),
-      Nodes: z.number().nullish().transform(given),
-      Cluster: z
-        .looseObject({ ID: optionalText, CreatedAt: optionalText })
-        .nullish()
-        .transform(given),
-    })
-    .nullish()
-    .transform(given),
+  Swarm: optionalObject({
+    NodeID: optionalText,
+    NodeAddr: optionalText,
+    LocalNodeState: optionalText,
+    ControlAvailable: optionalFlag,
+    Error: optionalText,
+    Managers: optionalNumber,
+    Nodes: optionalNumber,
+    RemoteManagers: optionalList({ NodeID: optionalText, Addr: optionalText }),
+    Cluster: optionalObject({ ID: optionalText, CreatedAt: optionalText }),
+  }),
 });
 export type EngineInfo = z.infer<typeof infoSchema>;
 
 /** The own name of a container in a list. A container with `--link` gives it more names, like `/web/db`. */
-export function ownName({
-  Id,
-  Names,
-}: {
-  Id: string;
-  Names?: string[] | null | undefined;
-}): string {
+export function ownName({ Id, Names }: Pick<ListedContainer, 'Id' | 'Names'>): string {
   const names = (Names ?? []).map((name) => name.replace(/^\//, ''));
   return names.find((name) => !name.includes('/')) ?? names[0] ?? Id.slice(0, 12);
 }
@@ -54,7 +58,7 @@ export function ownName({
 export const objectSchema = z.record(z.string(), z.unknown());
 export const listSchema = z.array(objectSchema).nullable();
 
-const labels = z.record(z.string(), z.string()).nullish().transform(given);
+const labels = optional(z.record(z.string(), z.string()));
 const version = z.looseObject({ Index: z.union([z.number(), z.bigint()]) });
 
 export const nodeSchema = z.looseObject({
@@ -66,50 +70,42 @@ export const nodeSchema = z.looseObject({
     Availability: optionalText,
     Labels: labels,
   }),
-  Description: z
-    .looseObject({
-      Hostname: optionalText,
-      Engine: z.looseObject({ EngineVersion: optionalText }).nullish().transform(given),
-    })
-    .nullish()
-    .transform(given),
-  Status: z
-    .looseObject({ State: optionalText, Message: optionalText, Addr: optionalText })
-    .nullish()
-    .transform(given),
-  ManagerStatus: z
-    .looseObject({
-      Leader: z.boolean().nullish().transform(given),
-      Reachability: optionalText,
-      Addr: optionalText,
-    })
-    .nullish()
-    .transform(given),
+  Description: optionalObject({
+    Hostname: optionalText,
+    Engine: optionalObject({ EngineVersion: optionalText }),
+  }),
+  Status: optionalObject({ State: optionalText, Message: optionalText, Addr: optionalText }),
+  ManagerStatus: optionalObject({
+    Leader: optionalFlag,
+    Reachability: optionalText,
+    Addr: optionalText,
+  }),
 });
+export const nodesSchema = z.array(nodeSchema);
 export type SwarmNode = z.infer<typeof nodeSchema>;
 
 export const swarmSchema = z.looseObject({
   ID: text,
   CreatedAt: optionalText,
   Spec: z.looseObject({
-    EncryptionConfig: z
-      .looseObject({ AutoLockManagers: z.boolean().nullish().transform(given) })
-      .nullish()
-      .transform(given),
+    EncryptionConfig: optionalObject({ AutoLockManagers: optionalFlag }),
   }),
+});
+
+/** With what an update or a join needs. */
+export const swarmStateSchema = swarmSchema.extend({
+  Version: version,
+  JoinTokens: optionalObject({ Worker: optionalText, Manager: optionalText }),
 });
 
 const mountSchema = z.looseObject({
   Type: optionalText,
   Source: optionalText,
   Target: optionalText,
-  VolumeOptions: z
-    .looseObject({ DriverConfig: z.looseObject({ Name: optionalText }).nullish().transform(given) })
-    .nullish()
-    .transform(given),
+  VolumeOptions: optionalObject({ DriverConfig: optionalObject({ Name: optionalText }) }),
 });
 
-const replicas = z.union([z.number(), z.bigint()]).nullish().transform(given);
+const replicas = optional(z.union([z.number(), z.bigint()]));
 
 export const serviceSchema = z.looseObject({
   ID: text,
@@ -117,62 +113,33 @@ export const serviceSchema = z.looseObject({
   Spec: z.looseObject({
     Name: text,
     Labels: labels,
-    Mode: z
-      .looseObject({
-        Replicated: z.looseObject({ Replicas: replicas }).nullish().transform(given),
-        Global: z.looseObject({}).nullish().transform(given),
-        ReplicatedJob: z.looseObject({}).nullish().transform(given),
-        GlobalJob: z.looseObject({}).nullish().transform(given),
-      })
-      .nullish()
-      .transform(given),
-    TaskTemplate: z
-      .looseObject({
-        ContainerSpec: z
-          .looseObject({
-            Image: optionalText,
-            Mounts: z.array(mountSchema).nullish().transform(given),
-            Secrets: z
-              .array(z.looseObject({ SecretName: optionalText }))
-              .nullish()
-              .transform(given),
-            Configs: z
-              .array(z.looseObject({ ConfigName: optionalText }))
-              .nullish()
-              .transform(given),
-            Privileges: z
-              .looseObject({
-                CredentialSpec: z.looseObject({ Config: optionalText }).nullish().transform(given),
-              })
-              .nullish()
-              .transform(given),
-          })
-          .nullish()
-          .transform(given),
-        Placement: z
-          .looseObject({ Constraints: z.array(text).nullish().transform(given) })
-          .nullish()
-          .transform(given),
-        Networks: z
-          .array(z.looseObject({ Target: optionalText }))
-          .nullish()
-          .transform(given),
-      })
-      .nullish()
-      .transform(given),
-    Networks: z
-      .array(z.looseObject({ Target: optionalText }))
-      .nullish()
-      .transform(given),
+    Mode: optionalObject({
+      Replicated: optionalObject({ Replicas: replicas }),
+      Global: optionalObject({}),
+      ReplicatedJob: optionalObject({}),
+      GlobalJob: optionalObject({}),
+    }),
+    TaskTemplate: optionalObject({
+      ContainerSpec: optionalObject({
+        Image: optionalText,
+        Mounts: optional(z.array(mountSchema)),
+        Secrets: optionalList({ SecretName: optionalText }),
+        Configs: optionalList({ ConfigName: optionalText }),
+        Privileges: optionalObject({
+          CredentialSpec: optionalObject({ Config: optionalText }),
+        }),
+      }),
+      Placement: optionalObject({ Constraints: optional(z.array(text)) }),
+      Networks: optionalList({ Target: optionalText }),
+    }),
+    Networks: optionalList({ Target: optionalText }),
   }),
-  ServiceStatus: z
-    .looseObject({
-      RunningTasks: z.number().nullish().transform(given),
-      DesiredTasks: z.number().nullish().transform(given),
-    })
-    .nullish()
-    .transform(given),
+  ServiceStatus: optionalObject({
+    RunningTasks: optionalNumber,
+    DesiredTasks: optionalNumber,
+  }),
 });
+export const serviceStatesSchema = list(serviceSchema.pick({ Spec: true, ServiceStatus: true }));
 export type SwarmService = z.infer<typeof serviceSchema>;
 
 export const volumeSchema = z.looseObject({
@@ -181,38 +148,65 @@ export const volumeSchema = z.looseObject({
   Scope: optionalText,
   Labels: labels,
   Options: labels,
-  UsageData: z
-    .looseObject({
-      Size: z.union([z.number(), z.bigint()]).nullish().transform(given),
-      RefCount: z.number().nullish().transform(given),
-    })
-    .nullish()
-    .transform(given),
+  UsageData: optionalObject({
+    Size: optional(z.union([z.number(), z.bigint()])),
+    RefCount: optionalNumber,
+  }),
 });
 
 export const volumesSchema = z.looseObject({
-  Volumes: z.array(objectSchema).nullish().transform(given),
-  Warnings: z.array(text).nullish().transform(given),
+  Volumes: optional(z.array(objectSchema)),
+  Warnings: optional(z.array(text)),
 });
 
-export const taskSchema = z.looseObject({
-  ID: text,
+const taskSchema = z.looseObject({
   ServiceID: optionalText,
   NodeID: optionalText,
   DesiredState: optionalText,
-  Status: z.looseObject({ State: optionalText }).nullish().transform(given),
+  Status: optionalObject({
+    State: optionalText,
+    ContainerStatus: optionalObject({ ContainerID: optionalText }),
+  }),
+  Spec: optionalObject({
+    ContainerSpec: optionalObject({
+      Secrets: optionalList({
+        SecretID: optionalText,
+        File: optionalObject({ Name: optionalText }),
+      }),
+    }),
+  }),
 });
+export const tasksSchema = list(taskSchema);
 
 export const containerSchema = z.looseObject({
   Id: text,
-  Names: z.array(text).nullish().transform(given),
+  Names: optional(z.array(text)),
   State: optionalText,
   Labels: labels,
   Image: optionalText,
-  Mounts: z
-    .array(z.looseObject({ Name: optionalText }))
-    .nullish()
-    .transform(given),
+  Created: optionalNumber,
+  /** For people: `Up 2 hours (healthy)`. The list has no other word for it. */
+  Status: optionalText,
+  Mounts: optionalList({
+    Type: optionalText,
+    Name: optionalText,
+    Source: optionalText,
+    Destination: optionalText,
+    RW: optionalFlag,
+  }),
+  Ports: optionalList({ PublicPort: optionalNumber }),
+  NetworkSettings: optionalObject({ Networks: optional(objectSchema) }),
 });
+export type ListedContainer = z.infer<typeof containerSchema>;
+export const containersSchema = list(containerSchema);
 
 export const createdSchema = z.looseObject({ Id: text });
+
+export const labelledSchema = z.looseObject({ Labels: labels });
+
+export const imagesSchema = z.array(
+  labelledSchema.extend({
+    RepoTags: optional(z.array(text)),
+    RepoDigests: optional(z.array(text)),
+  }),
+);

@@ -1,23 +1,22 @@
 import type { Duplex, Readable } from 'node:stream';
 import type * as z from 'zod';
 import { defined } from '../../../../core/defined';
-import { isClusterBackupError, throwIfCancelled } from '../../../../core/errors';
+import { hasCode, throwIfCancelled } from '../../../../core/errors';
+import { asError } from '../../../../core/failures';
 import type { Occasion } from '../../httpErrors';
 import { Pace } from '../../pace';
 import { BlockAnswer } from './blockAnswer';
 import { AnswerBody, AnswerWait, type Answer } from './transfers';
 import { AttachedStream, upgrade } from './attach';
 import type { DockerEngine, EngineReply, EngineRequest } from './engine';
-import { EngineStatusError, dockerErrors, engineFailure, isForbidden } from './errors';
-import { parseExact, stringifyExact } from './apiText';
+import { dockerErrors, engineFailure, EngineStatusError, isForbidden } from './errors';
+import { engineWords, flat, isOlder, parseExact, stringifyExact, withQuery } from './apiText';
 import { hostText } from './host';
-import { EngineLink } from './link';
-import { dial, newModem } from './link';
+import { dial, EngineLink, newModem } from './link';
 import type { Modem } from './link';
 import { responseText } from './responseText';
 import type { EngineTarget, Environment } from './target';
 import { upload } from './upload';
-import { flat, engineWords, isOlder, withQuery } from './apiText';
 
 /** Docker 1.13: the first with all that is asked here. */
 const OLDEST_API = '1.25';
@@ -174,7 +173,7 @@ class EngineClient implements DockerEngine {
       // A connection that was kept may have been closed just then; what changes nothing is asked once more.
       const changesNothing =
         sent === undefined && ['GET', 'HEAD'].includes(request.method ?? 'GET');
-      if (changesNothing && isCode(error, 'docker.reset')) return this.#begin(path, request, sent);
+      if (changesNothing && hasCode(error, 'docker.reset')) return this.#begin(path, request, sent);
       throw error;
     });
     return this.#reply(path, message, stop, request);
@@ -280,7 +279,7 @@ class EngineClient implements DockerEngine {
         const message = `${this.#name} accepted no more data for ${idle / 1000} seconds after ${bytes} bytes. Cluster Backup was trying to ${purpose}.`;
         wait.fail(dockerErrors.stalled({ message }));
       },
-      failed: (error) => wait.fail(error instanceof Error ? error : new Error(String(error))),
+      failed: (error) => wait.fail(asError(error)),
     });
   }
 
@@ -328,8 +327,4 @@ class EngineClient implements DockerEngine {
     const link = new EngineLink(this.target, this.env);
     return { modem: newModem(Dockerode, link), link };
   }
-}
-
-function isCode(error: unknown, code: string): boolean {
-  return isClusterBackupError(error) && error.code === code;
 }

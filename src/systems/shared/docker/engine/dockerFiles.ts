@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import * as z from 'zod';
 import { decodeText } from '../../../../core/config/textFile';
+import { messageOf } from '../../../../core/errors';
+import { succeeds, unlessInvalid } from '../../../../core/failures';
 import { readSmallFile, readText, whyUnreadable } from '../../../../vault/smallFile';
 import type { TlsSettings } from '../../http';
 import { dockerErrors } from './errors';
@@ -44,10 +46,7 @@ export async function readContext(configFolder: string, name: string): Promise<E
     });
   }
   const tls = join(configFolder, 'contexts', 'tls', id, 'docker');
-  const hasTls = await stat(tls).then(
-    () => true,
-    () => false,
-  );
+  const hasTls = await succeeds(stat(tls));
   return { host: meta.data.Endpoints.docker.Host, tlsFolder: hasTls ? tls : undefined };
 }
 
@@ -105,13 +104,7 @@ export async function customHeaders(
   );
 }
 
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
+const parsed = (text: string) => unlessInvalid((): unknown => JSON.parse(text));
 
 /**
  * Reads the engine's address from the `env.sh` of a client bundle of UCP or MKE. The file is parsed, never run: only a
@@ -215,9 +208,8 @@ export async function readTls(
   try {
     createSecureContext(settings);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
     throw dockerErrors.badConnection({
-      message: `OpenSSL can't use the certificates or the key for ${whom} (${why}).`,
+      message: `OpenSSL can't use the certificates or the key for ${whom} (${messageOf(cause)}).`,
       next: 'Check that they are PEM files, that key and certificate belong together, and that the key has no passphrase.',
       cause,
     });

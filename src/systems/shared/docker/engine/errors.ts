@@ -183,3 +183,16 @@ export function engineFailure(error: unknown, occasion: Occasion, purpose: strin
   const make = dockerErrors[reason] as (typeof dockerErrors)[Reason] | undefined;
   return make?.({ message: `${known.message} ${wanted}`, cause: error }) ?? known;
 }
+
+/** The response; undefined if the engine has no such object. */
+export function unlessNotFound<T>(response: Promise<T>): Promise<T | undefined> {
+  return response.catch((error: unknown) => {
+    if (isStatus(error, 404)) return undefined;
+    throw error;
+  });
+}
+
+/** Whether the engine has the object that was requested. */
+export async function isFound(response: Promise<unknown>): Promise<boolean> {
+  return (await unlessNotFound(response.then(() => true))) ?? false;
+}

@@ -1,6 +1,7 @@
 import type { Duplex, Readable } from 'node:stream';
 import * as z from 'zod';
 import { defined } from '../../../../core/defined';
+import { createdSchema } from '../cluster/wire';
 import { Demultiplexer } from './demultiplex';
 import type { DockerEngine, EngineRequest } from './engine';
 
@@ -11,7 +12,6 @@ const MUST = 30_000;
 /** Less output (bytes) counts as none. */
 const PROGRESS = 1024;
 
-const createdSchema = z.looseObject({ Id: z.string() });
 const endSchema = z.looseObject({ Running: z.boolean(), ExitCode: z.number().nullish() });
 
 /** A command in a running container. */

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../../core/errors';
 import { dockerErrors } from './errors';
 
 /** Where an engine listens, taken apart. */
@@ -61,7 +62,7 @@ export function hostProblem(text: string): string | undefined {
     parseHost(text);
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 

@@ -2,13 +2,20 @@ import { stat } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { succeeds } from '../../../../core/failures';
 import type { TlsSettings } from '../../http';
-import { readBundleHost } from './dockerFiles';
-import { currentContext, customHeaders, readContext } from './dockerFiles';
+import {
+  currentContext,
+  customHeaders,
+  readBundleHost,
+  readContext,
+  readTls,
+  tlsFilesIn,
+  type TlsFiles,
+} from './dockerFiles';
 import { dockerErrors } from './errors';
-import { type DockerConnection, IN_CLEAR, NOT_VERIFIED, hasTlsFields } from './fields';
-import { type EngineHost, hostText, isLocal, parseHost, usesTls } from './host';
-import { type TlsFiles, readTls, tlsFilesIn } from './dockerFiles';
+import { hasTlsFields, IN_CLEAR, NOT_VERIFIED, type DockerConnection } from './fields';
+import { hostText, isLocal, parseHost, usesTls, type EngineHost } from './host';
 
 /** An engine on this machine takes a connection at once. */
 const PROBE_MS = 1_000;
@@ -138,11 +145,11 @@ async function find(entry: DockerConnection, env: Environment, places: Places): 
   if (entry.context !== undefined && entry.context !== 'default') {
     return fromContext(config, entry.context);
   }
-  const named = given(env['DOCKER_HOST']);
+  const named = env['DOCKER_HOST'] || undefined;
   if (named !== undefined) return fromEnvironment(named, config, env);
   // Docker's own `default` is what is there without a context.
   const context =
-    entry.context ?? given(env['DOCKER_CONTEXT']) ?? (await currentContext(config)) ?? 'default';
+    entry.context ?? (env['DOCKER_CONTEXT'] || (await currentContext(config))) ?? 'default';
   if (context !== 'default') return fromContext(config, context);
   const path = await findSocket(places.sockets ?? usualSockets(env));
   return { from: 'the usual places', host: { kind: 'socket', path }, files: {} };
@@ -156,20 +163,19 @@ async function fromContext(config: string, name: string): Promise<Meant> {
 
 async function fromEnvironment(text: string, config: string, env: Environment): Promise<Meant> {
   const host = parseHost(text);
-  const wanted =
-    given(env['DOCKER_TLS_VERIFY']) !== undefined || given(env['DOCKER_TLS']) !== undefined;
+  const wanted = Boolean(env['DOCKER_TLS_VERIFY'] || env['DOCKER_TLS']);
   const tls = host.kind === 'tcp' && (wanted || usesTls(host, false));
-  const folder = given(env['DOCKER_CERT_PATH']) ?? config;
+  const folder = env['DOCKER_CERT_PATH'] || config;
   return { from: 'DOCKER_HOST', host, files: tls ? await tlsFilesIn(folder) : {}, tls };
 }
 
 /** Where Docker's own command line keeps its configuration. */
 export function configFolder(env: Environment): string {
-  return given(env['DOCKER_CONFIG']) ?? join(home(env), '.docker');
+  return env['DOCKER_CONFIG'] || join(home(env), '.docker');
 }
 
 function home(env: Environment): string {
-  return given(env[process.platform === 'win32' ? 'USERPROFILE' : 'HOME']) ?? homedir();
+  return env[process.platform === 'win32' ? 'USERPROFILE' : 'HOME'] || homedir();
 }
 
 /** Where an engine listens by default: the system's, a rootless one, Docker Desktop's. */
@@ -177,7 +183,7 @@ export function usualSockets(env: Environment): string[] {
   if (process.platform === 'win32') {
     return ['//./pipe/docker_engine', '//./pipe/dockerDesktopLinuxEngine'];
   }
-  const runtime = given(env['XDG_RUNTIME_DIR']);
+  const runtime = env['XDG_RUNTIME_DIR'] || undefined;
   return [
     '/var/run/docker.sock',
     ...(runtime === undefined ? [] : [join(runtime, 'docker.sock')]),
@@ -210,12 +216,4 @@ function answers(path: string): Promise<boolean> {
   });
 }
 
-const exists = (path: string): Promise<boolean> =>
-  stat(path).then(
-    () => true,
-    () => false,
-  );
-
-function given(text: string | undefined): string | undefined {
-  return text === '' ? undefined : text;
-}
+const exists = (path: string): Promise<boolean> => succeeds(stat(path));

@@ -1,33 +1,27 @@
 import type { RecoveryStep } from '../../../../core/recovery';
-import type { NodeEntry } from './survey';
-import { nodeName } from './survey';
+import type { SwarmNode } from '../cluster/wire';
 import type { Situation } from './survey';
-import { engineQuestion } from './stepTexts';
-import { engineWords } from './stepTexts';
+import { nodeName } from './survey';
+import { engineQuestion, engineWords } from './stepTexts';
 import { commentText, shellWord } from '../../../../text/escape';
 import { counted } from '../../../../text/figures';
 
 /** The steps that need a quorum. */
 export function lateSteps(situation: Situation): RecoveryStep[] {
-  return [
-    removeOld(situation),
-    restore(situation),
-    joinOthers(situation),
-    healthy(situation),
-    rotate(situation),
-    autolockOn(situation),
-  ];
+  const steps = [removeOld, restore, joinOthers, healthy, rotate, autolockOn];
+  const waiting = situation.lead === undefined ? NO_QUORUM : {};
+  return steps.map((step) => ({ ...step(situation), ...waiting }));
 }
 
 const NO_QUORUM = { state: 'waiting', reason: 'The swarm has no quorum yet.' } as const;
 
 /** The dead first; those that may come back only when none is left. */
-export function removable({ dead, absent }: Situation): NodeEntry[] {
+export function removable({ dead, absent }: Situation): SwarmNode[] {
   return dead.length > 0 ? dead : absent;
 }
 
 function removeOld(situation: Situation): RecoveryStep {
-  const { lead, dead, absent } = situation;
+  const { dead, absent } = situation;
   const names = removable(situation);
   const demote = dead.length === 0;
   return {
@@ -37,9 +31,7 @@ function removeOld(situation: Situation): RecoveryStep {
       dead.length > 0
         ? 'The swarm was rebuilt without them, so they can’t use these entries any more. Machines that still work have to join again.'
         : 'A lost manager still counts for the majority, until it is demoted and removed.',
-    ...(lead === undefined
-      ? NO_QUORUM
-      : { state: dead.length > 0 ? 'next' : absent.length > 0 ? 'optional' : 'done' }),
+    state: dead.length > 0 ? 'next' : absent.length > 0 ? 'optional' : 'done',
     destructive: true,
     consequence: `Their labels go with them, and the tasks they had are started elsewhere.${
       demote && absent.length > 0
@@ -58,13 +50,13 @@ function removeOld(situation: Situation): RecoveryStep {
   };
 }
 
-function nodeWords(node: NodeEntry): string {
+function nodeWords(node: SwarmNode): string {
   const labels = Object.entries(node.Spec.Labels ?? {}).map(([k, v]) => `${k}=${v}`);
   const state = node.Status?.State ?? 'unknown';
   return labels.length === 0 ? state : `${state}; labels ${labels.join(', ')}`;
 }
 
-function restore({ lead, services }: Situation): RecoveryStep {
+function restore({ services }: Situation): RecoveryStep {
   return {
     id: 'restore',
     title: 'Restore missing objects',
@@ -72,9 +64,7 @@ function restore({ lead, services }: Situation): RecoveryStep {
       services.length === 0
         ? 'The swarm has no services. Restore a backup: the plan lists each object.'
         : `The swarm knows ${counted(services.length, 'service')}. Whether that is all, the plan of the newest backup tells: it leaves what is there and brings back what is missing, such as node labels and volumes.`,
-    ...(lead === undefined
-      ? NO_QUORUM
-      : { state: services.length === 0 ? ('next' as const) : ('optional' as const) }),
+    state: services.length === 0 ? 'next' : 'optional',
     destructive: false,
     automatic: false,
     handover: 'restore',
@@ -86,7 +76,7 @@ function joinOthers(situation: Situation): RecoveryStep {
   const { lead, outsiders, managers } = situation;
   const address =
     lead?.nodes?.find((n) => n.ID === lead.nodeId)?.ManagerStatus?.Addr ?? 'MANAGER:2377';
-  const { questions = [] } = engineQuestion('Which engine joins?', outsiders, situation);
+  const questions = engineQuestion('Which engine joins?', outsiders, situation);
   const few =
     managers.all === 2
       ? 'Two managers are no safer than one, because both are needed for a majority. '
@@ -100,16 +90,7 @@ function joinOthers(situation: Situation): RecoveryStep {
       `${few}An engine that was in the old swarm leaves it and joins the new one, one at a time; labels and ` +
       'availability of its old entry are carried over while that entry is there. Three managers survive the loss of one, five of two. ' +
       'The token is a secret: the first command prints it in your own terminal.',
-    ...(lead === undefined
-      ? NO_QUORUM
-      : {
-          state:
-            outsiders.length > 0
-              ? ('next' as const)
-              : managers.all >= 3
-                ? ('done' as const)
-                : ('optional' as const),
-        }),
+    state: outsiders.length > 0 ? 'next' : managers.all >= 3 ? 'done' : 'optional',
     ...(lead !== undefined && outsiders.length === 0 && managers.all < 3
       ? {
           reason:
@@ -140,13 +121,13 @@ function joinOthers(situation: Situation): RecoveryStep {
   };
 }
 
-function healthy({ lead, managers, short, services }: Situation): RecoveryStep {
+function healthy({ managers, short, services }: Situation): RecoveryStep {
   const well = managers.reachable === managers.all && short.length === 0;
   return {
     id: 'healthy',
     title: 'Wait until everything is running',
     detail: 'All managers are reachable, and every service runs as many tasks as it should.',
-    ...(lead === undefined ? NO_QUORUM : { state: well ? ('done' as const) : ('next' as const) }),
+    state: well ? 'done' : 'next',
     destructive: false,
     automatic: true,
     commands: ['docker node ls', 'docker service ls'],
@@ -159,7 +140,7 @@ function healthy({ lead, managers, short, services }: Situation): RecoveryStep {
   };
 }
 
-function rotate({ lead, autolock }: Situation): RecoveryStep {
+function rotate({ autolock }: Situation): RecoveryStep {
   const key = autolock === true ? ['docker swarm unlock-key --rotate'] : [];
   return {
     id: 'rotate',
@@ -169,7 +150,7 @@ function rotate({ lead, autolock }: Situation): RecoveryStep {
         ? ' The unlock key is rotated too; show the new one with docker swarm unlock-key, and store it in a safe place.'
         : ''
     }`,
-    ...(lead === undefined ? NO_QUORUM : { state: 'optional' as const }),
+    state: 'optional',
     destructive: autolock === true,
     consequence:
       autolock === true
@@ -184,16 +165,14 @@ function rotate({ lead, autolock }: Situation): RecoveryStep {
   };
 }
 
-function autolockOn({ lead, autolock }: Situation): RecoveryStep {
+function autolockOn({ autolock }: Situation): RecoveryStep {
   return {
     id: 'autolockOn',
     title: 'Turn autolock on again if it was on',
     detail:
       'Rebuilding turns it off. The command prints a new unlock key in your own terminal: keep it where you find it ' +
       'when no swarm is running.',
-    ...(lead === undefined
-      ? NO_QUORUM
-      : { state: autolock === true ? ('done' as const) : ('optional' as const) }),
+    state: autolock === true ? 'done' : 'optional',
     destructive: false,
     automatic: false,
     commands: ['docker swarm update --autolock=true', 'docker swarm unlock-key'],

@@ -1,7 +1,7 @@
 import { createPrivateKey, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { pack } from 'tar-stream';
-import * as z from 'zod';
+import { pack, type Pack } from 'tar-stream';
+import { createdSchema } from '../cluster/wire';
 import type { DockerEngine } from '../engine/engine';
 import { onlyFile } from '../engine/onlyFile';
 import { recoveryErrors } from './run';
@@ -18,8 +18,6 @@ interface ManagerKeyFile {
   /** Replaces it, the former one kept beside it as `swarm-node.key.locked`. */
   replace(now: string, former: string): Promise<void>;
 }
-
-const createdSchema = z.looseObject({ Id: z.string() });
 
 /**
  * Runs with access to a manager's key file, by a container that is created and never started and an empty image made
@@ -47,7 +45,7 @@ export async function withKeyFile<T>(
     });
   const access = async (): Promise<ManagerKeyFile> => {
     undo.push(remove(`/images/${image}`));
-    await engine.send('/images/create', emptyTar(), {
+    await engine.send('/images/create', tarOf({ name: 'empty', type: 'directory' }), {
       method: 'POST',
       query: { fromSrc: '-', repo, tag },
       headers: { 'content-type': 'application/x-tar' },
@@ -75,6 +73,14 @@ export async function withKeyFile<T>(
     );
     undo.push(remove(`/containers/${id}`));
     const archive = `/containers/${id}/archive`;
+    const write = (name: string, content: string) => {
+      const tar = tarOf({ name, mode: 0o600, uid: 0, gid: 0, mtime: new Date() }, content);
+      return engine.send(archive, tar, {
+        query: { path: MOUNT },
+        purpose: 'replace its key',
+        signal,
+      });
+    };
     return {
       async read() {
         const reply = await engine.stream(archive, {
@@ -87,18 +93,8 @@ export async function withKeyFile<T>(
         return file.bytes.toString('utf8');
       },
       async replace(now, former) {
-        for (const [name, content] of [
-          [COPY, former],
-          [KEY, now],
-        ] as const) {
-          await engine.send(archive, tarOf(name, content), {
-            method: 'PUT',
-            query: { path: MOUNT },
-            headers: { 'content-type': 'application/x-tar' },
-            purpose: 'replace its key',
-            signal,
-          });
-        }
+        await write(COPY, former);
+        await write(KEY, now);
       },
     };
   };
@@ -120,16 +116,9 @@ export async function withKeyFile<T>(
   }
 }
 
-function emptyTar(): Readable {
+function tarOf(header: Parameters<Pack['entry']>[0], content = ''): Readable {
   const tar = pack();
-  tar.entry({ name: 'empty', type: 'directory' });
-  tar.finalize();
-  return Readable.from(tar);
-}
-
-function tarOf(name: string, content: string): Readable {
-  const tar = pack();
-  tar.entry({ name, mode: 0o600, uid: 0, gid: 0, mtime: new Date() }, content);
+  tar.entry(header, content);
   tar.finalize();
   return Readable.from(tar);
 }

@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import * as z from 'zod';
-import { ClusterBackupError, isClusterBackupError } from '../../../../core/errors';
+import { ClusterBackupError, hasCode } from '../../../../core/errors';
+import { asError } from '../../../../core/failures';
+import { infoSchema } from '../cluster/wire';
 import type { DockerEngine } from '../engine/engine';
 import { EngineStatusError } from '../engine/errors';
 import { recoveryErrors } from './run';
-import { withKeyFile } from './managerKey';
-import { isLockedKey, openManagerKey } from './managerKey';
+import { isLockedKey, openManagerKey, withKeyFile } from './managerKey';
 import type { RecoveryRun } from './run';
 import { listenAddress, openable } from './steps';
-import { hasQuorum, nodesSchema } from './survey';
+import { hasQuorum, listNodes } from './survey';
 
 /** What an engine says whose former manager still has its files, or its port. */
 const HELD = /already locked|address already in use/;
@@ -17,10 +17,6 @@ const HELD = /already locked|address already in use/;
  * garbage collector (swarmkit's serveListener, once its context has ended), which comes every two minutes at the latest.
  */
 const PATIENCE = 180_000;
-
-const stateSchema = z.looseObject({
-  Swarm: z.looseObject({ LocalNodeState: z.string().nullish() }).nullish(),
-});
 
 /** Unlocks one manager. The engine answers only when the swarm has a leader, so its state is watched beside. */
 export async function unlock(run: RecoveryRun): Promise<void> {
@@ -41,15 +37,14 @@ export async function unlock(run: RecoveryRun): Promise<void> {
       timeout: 60,
     })
     .catch((error: unknown) => {
-      if (!asking.signal.aborted)
-        refused = error instanceof Error ? error : new Error(String(error));
+      if (!asking.signal.aborted) refused = asError(error);
     });
   try {
     await run.until('it is unlocked', 60, async () => {
       if (refused !== undefined) return true;
       // A locked manager answers at once; one that looks for a leader takes 20 seconds to say how it is.
       const state = await localState(engine, run.signal, 3).catch((error: unknown) => {
-        if (isClusterBackupError(error) && error.code === 'docker.timeout') return 'active';
+        if (hasCode(error, 'docker.timeout')) return 'active';
         throw error;
       });
       return state === 'locked' ? undefined : true;
@@ -70,7 +65,7 @@ export async function unlock(run: RecoveryRun): Promise<void> {
   if (situation.locked.length > 1) return;
   // With its lock off it may find the others and a leader, or not.
   await run
-    .until('it has a leader', 15, async () => ((await quorumAt(engine, run)) ? true : undefined))
+    .until('it has a leader', 15, () => quorumAt(engine, run))
     .catch((error: unknown) => {
       if (run.signal.aborted) throw error;
     });
@@ -119,9 +114,7 @@ export async function forceNewCluster(run: RecoveryRun): Promise<void> {
     },
   });
   context.progress({ phase: 'Waiting for a leader' });
-  await run.until('the rebuilt swarm has a leader', 60, async () =>
-    (await quorumAt(engine, run)) ? true : undefined,
-  );
+  await run.until('the rebuilt swarm has a leader', 60, () => quorumAt(engine, run));
 }
 
 /**
@@ -215,13 +208,11 @@ async function localState(
   const info = await engine.json(
     '/info',
     { purpose: 'say how it is', signal, timeout },
-    stateSchema,
+    infoSchema.pick({ Swarm: true }),
   );
   return info.Swarm?.LocalNodeState ?? 'inactive';
 }
 
-async function quorumAt(engine: DockerEngine, { signal }: RecoveryRun): Promise<boolean> {
-  const ask = { purpose: 'list the nodes of its swarm', signal, timeout: 5 };
-  const nodes = await engine.json('/nodes', ask, nodesSchema);
-  return hasQuorum({ nodes });
+async function quorumAt(engine: DockerEngine, { signal }: RecoveryRun): Promise<true | undefined> {
+  return hasQuorum({ nodes: await listNodes(engine, signal, 5) }) || undefined;
 }

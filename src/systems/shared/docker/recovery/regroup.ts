@@ -1,19 +1,14 @@
+import { swarmStateSchema, type SwarmNode } from '../cluster/wire';
 import type { DockerEngine } from '../engine/engine';
 import { recoveryErrors } from './run';
 import { removable } from './lateSteps';
 import type { RecoveryRun } from './run';
-import { hostOf, nodeName, portOf, situationOf } from './survey';
-import { isMember, nodesSchema, readLead, swarmStateSchema } from './survey';
-import type { NodeEntry, SeenEngine } from './survey';
-
-async function nodesOf(engine: DockerEngine, signal: AbortSignal): Promise<NodeEntry[]> {
-  const ask = { purpose: 'list the nodes of its swarm', signal, timeout: 25 };
-  return engine.json('/nodes', ask, nodesSchema);
-}
+import { hostOf, isMember, listNodes, nodeName, portOf, readLead, situationOf } from './survey';
+import type { SeenEngine } from './survey';
 
 async function updateNode(
   engine: DockerEngine,
-  node: NodeEntry,
+  node: SwarmNode,
   change: Record<string, unknown>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -26,12 +21,15 @@ async function updateNode(
   });
 }
 
-async function removeNode(engine: DockerEngine, id: string, signal: AbortSignal): Promise<void> {
-  await engine.json(`/nodes/${encodeURIComponent(id)}`, {
-    method: 'DELETE',
-    query: { force: true },
-    purpose: 'remove the entry of a node',
-    signal,
+/** @param entry for the error: "the entry of node1" */
+async function removeNode(run: RecoveryRun, id: string, entry: string): Promise<void> {
+  const { signal } = run;
+  const lead = run.engine(run.situation.lead);
+  const purpose = 'remove the entry of a node';
+  const request = { method: 'DELETE', query: { force: true }, purpose, signal } as const;
+  await run.until(`${entry} is gone`, 30, async () => {
+    await lead.json(`/nodes/${encodeURIComponent(id)}`, request).catch(() => undefined);
+    return (await listNodes(lead, signal)).some((n) => n.ID === id) ? undefined : true;
   });
 }
 
@@ -47,18 +45,15 @@ export async function removeOld(run: RecoveryRun): Promise<void> {
       total: nodes.length,
       unit: 'records',
     });
-    const node = (await nodesOf(lead, signal)).find((n) => n.ID === ID);
+    const node = (await listNodes(lead, signal)).find((n) => n.ID === ID);
     if (node === undefined) continue;
     if (isMember(node)) {
       await updateNode(lead, node, { Role: 'worker' }, signal);
       await run.until(`${nodeName(node)} is no longer a manager`, 60, async () =>
-        (await nodesOf(lead, signal)).some((n) => n.ID === ID && isMember(n)) ? undefined : true,
+        (await listNodes(lead, signal)).some((n) => n.ID === ID && isMember(n)) ? undefined : true,
       );
     }
-    await run.until(`the entry of ${nodeName(node)} is gone`, 30, async () => {
-      await removeNode(lead, ID, signal).catch(() => undefined);
-      return (await nodesOf(lead, signal)).some((n) => n.ID === ID) ? undefined : true;
-    });
+    await removeNode(run, ID, `the entry of ${nodeName(node)}`);
   }
 }
 
@@ -92,7 +87,7 @@ export async function joinOther(run: RecoveryRun): Promise<void> {
   }
   context.progress({ phase: `${seen.name} joins` });
   const address = (run.answers['address'] ?? '').trim() || seen.address || '';
-  const before = new Set((await nodesOf(lead, signal)).map((n) => n.ID));
+  const before = new Set((await listNodes(lead, signal)).map((n) => n.ID));
   await engine.json('/swarm/join', {
     method: 'POST',
     body: {
@@ -106,7 +101,7 @@ export async function joinOther(run: RecoveryRun): Promise<void> {
     timeout: 60,
   });
   const joined = await run.until(`${seen.name} is a manager`, 90, async () =>
-    (await nodesOf(lead, signal)).find(
+    (await listNodes(lead, signal)).find(
       (n) =>
         !before.has(n.ID) &&
         nodeName(n) === seen.name &&
@@ -116,20 +111,17 @@ export async function joinOther(run: RecoveryRun): Promise<void> {
   if (former === undefined) return;
   const { Labels, Availability } = former.Spec;
   await run.until(`${seen.name} has its labels`, 20, async () => {
-    const now = (await nodesOf(lead, signal)).find((n) => n.ID === joined.ID);
+    const now = (await listNodes(lead, signal)).find((n) => n.ID === joined.ID);
     if (now === undefined) return undefined;
     // Fails when the node was changed meanwhile; then it is read anew.
     await updateNode(lead, now, { Labels: Labels ?? {}, Availability }, signal);
     return true;
   });
-  await run.until(`the old entry of ${seen.name} is gone`, 30, async () => {
-    await removeNode(lead, former.ID, signal).catch(() => undefined);
-    return (await nodesOf(lead, signal)).some((n) => n.ID === former.ID) ? undefined : true;
-  });
+  await removeNode(run, former.ID, `the old entry of ${seen.name}`);
 }
 
 /** The entry the engine has had: by its id, or by its name where it no longer knows it. */
-function oldEntry(seen: SeenEngine, nodes: readonly NodeEntry[]): NodeEntry | undefined {
+function oldEntry(seen: SeenEngine, nodes: readonly SwarmNode[]): SwarmNode | undefined {
   return (
     nodes.find((n) => n.ID === seen.nodeId) ??
     nodes.find((n) => nodeName(n) === seen.name && !isMember(n))
@@ -146,7 +138,7 @@ export async function waitHealthy(run: RecoveryRun): Promise<void> {
     'all managers are reachable and all services run',
     300,
     async () => {
-      const nodes = await nodesOf(lead, signal);
+      const nodes = await listNodes(lead, signal);
       const now = situationOf({
         engines: [seen],
         lead: { ...seen, nodes },

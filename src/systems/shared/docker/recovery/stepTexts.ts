@@ -72,23 +72,15 @@ export function engineQuestion(
   title: string,
   engines: readonly SeenEngine[],
   situation: Situation,
-): { questions?: RecoveryQuestion[] } {
+): RecoveryQuestion[] {
   const [first] = engines;
-  if (first === undefined || engines.length === 1) return {};
-  return {
-    questions: [
-      {
-        field: 'engine',
-        title,
-        value: first.where,
-        options: engines.map((e) => ({
-          value: e.where,
-          label: e.name,
-          detail: engineWords(e, situation),
-        })),
-      },
-    ],
-  };
+  if (first === undefined || engines.length === 1) return [];
+  const options = engines.map((e) => ({
+    value: e.where,
+    label: e.name,
+    detail: engineWords(e, situation),
+  }));
+  return [{ field: 'engine', title, value: first.where, options }];
 }
 
 export const unlockKeyQuestion: RecoveryQuestion = {

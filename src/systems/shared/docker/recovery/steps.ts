@@ -1,10 +1,8 @@
 import type { Recovery, RecoveryStep } from '../../../../core/recovery';
-import type { SeenEngine, Survey } from './survey';
+import type { SeenEngine, Situation, Survey } from './survey';
 import { portOf, situationOf } from './survey';
-import type { Situation } from './survey';
 import { lateSteps } from './lateSteps';
-import { engineQuestion, unlockKeyQuestion } from './stepTexts';
-import { engineFacts, summaryOf } from './stepTexts';
+import { engineFacts, engineQuestion, summaryOf, unlockKeyQuestion } from './stepTexts';
 import { commentText, shellWord } from '../../../../text/escape';
 import { counted } from '../../../../text/figures';
 
@@ -117,7 +115,7 @@ function copyRaft({ lead, leaderless, locked, engines }: Situation): RecoverySte
 
 function unlock(situation: Situation): RecoveryStep {
   const { locked } = situation;
-  const { questions = [] } = engineQuestion('Unlock which manager?', locked, situation);
+  const questions = engineQuestion('Unlock which manager?', locked, situation);
   return {
     id: 'unlock',
     title: 'Unlock the managers',
@@ -147,7 +145,7 @@ function openKey(situation: Situation): RecoveryStep {
   const { lead } = situation;
   const managers = openable(situation);
   const root = shellWord(managers[0]?.rootDir ?? '/var/lib/docker');
-  const { questions = [] } = engineQuestion('On which manager?', managers, situation);
+  const questions = engineQuestion('On which manager?', managers, situation);
   return {
     id: 'openKey',
     title: 'Decrypt the manager’s key (only with autolock)',
@@ -179,7 +177,7 @@ function forceNewCluster(situation: Situation): RecoveryStep {
     ...new Set(leaderless.flatMap((e) => e.remoteManagers.map((m) => m.address))),
   ].filter((address) => leaderless.length > 1 || address !== ownAddress(first));
   const address = first?.address ?? 'ADDRESS';
-  const { questions = [] } = engineQuestion('Rebuild on which manager?', leaderless, situation);
+  const questions = engineQuestion('Rebuild on which manager?', leaderless, situation);
   return {
     id: 'forceNewCluster',
     title: 'Rebuild the swarm on one manager',

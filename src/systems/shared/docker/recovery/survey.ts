@@ -1,7 +1,13 @@
-import * as z from 'zod';
 import { defined } from '../../../../core/defined';
 import { isCancellation, toErrorInfo } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
+import {
+  infoSchema,
+  nodesSchema,
+  serviceStatesSchema,
+  swarmStateSchema,
+  type SwarmNode,
+} from '../cluster/wire';
 import type { DockerEngine } from '../engine/engine';
 
 /** An engine of the entry, not asked yet. */
@@ -16,65 +22,10 @@ export interface ListedEngines {
   listed(): ListedEngine[];
 }
 
-const optional = z.string().nullish();
-const infoSchema = z.looseObject({
-  Name: z.string(),
-  ServerVersion: optional,
-  DockerRootDir: optional,
-  Swarm: z
-    .looseObject({
-      NodeID: optional,
-      NodeAddr: optional,
-      LocalNodeState: optional,
-      ControlAvailable: z.boolean().nullish(),
-      Error: optional,
-      RemoteManagers: z.array(z.looseObject({ NodeID: optional, Addr: optional })).nullish(),
-    })
-    .nullish(),
-});
-
-const nodeSchema = z.looseObject({
-  ID: z.string(),
-  Version: z.looseObject({ Index: z.union([z.number(), z.bigint()]) }),
-  Spec: z.looseObject({
-    Role: optional,
-    Availability: optional,
-    Labels: z.record(z.string(), z.string()).nullish(),
-  }),
-  Description: z.looseObject({ Hostname: optional }).nullish(),
-  Status: z.looseObject({ State: optional, Addr: optional }).nullish(),
-  ManagerStatus: z
-    .looseObject({ Leader: z.boolean().nullish(), Reachability: optional, Addr: optional })
-    .nullish(),
-});
-export type NodeEntry = z.infer<typeof nodeSchema>;
-
 /** Whether a node takes part in the managers' votes; an entry of a manager that does not is a left-over. */
-export function isMember({ ManagerStatus }: Pick<NodeEntry, 'ManagerStatus'>): boolean {
-  return ManagerStatus !== undefined && ManagerStatus !== null;
+export function isMember({ ManagerStatus }: Pick<SwarmNode, 'ManagerStatus'>): boolean {
+  return ManagerStatus !== undefined;
 }
-
-export const nodesSchema = z.array(nodeSchema);
-
-export const swarmStateSchema = z.looseObject({
-  ID: z.string(),
-  Version: z.looseObject({ Index: z.union([z.number(), z.bigint()]) }),
-  Spec: z.looseObject({
-    EncryptionConfig: z.looseObject({ AutoLockManagers: z.boolean().nullish() }).nullish(),
-  }),
-  JoinTokens: z.looseObject({ Worker: optional, Manager: optional }).nullish(),
-});
-
-const servicesSchema = z
-  .array(
-    z.looseObject({
-      Spec: z.looseObject({ Name: z.string(), Mode: z.record(z.string(), z.unknown()).nullish() }),
-      ServiceStatus: z
-        .looseObject({ RunningTasks: z.number().nullish(), DesiredTasks: z.number().nullish() })
-        .nullish(),
-    }),
-  )
-  .nullable();
 
 /** What one engine says, or that it does not. Holds no secret. */
 export interface SeenEngine {
@@ -95,7 +46,7 @@ export interface SeenEngine {
   error?: string;
   remoteManagers: { id: string; address: string }[];
   /** The list of nodes, where it gives it. */
-  nodes?: NodeEntry[];
+  nodes?: SwarmNode[];
 }
 
 interface SeenService {
@@ -174,16 +125,16 @@ export async function readLead(
     engine.json(
       '/services',
       { ...ask, query: { status: true }, purpose: 'list its services' },
-      servicesSchema,
+      serviceStatesSchema,
     ),
   ]);
   return {
     autolock: state.Spec.EncryptionConfig?.AutoLockManagers === true,
-    services: (services ?? []).map(({ Spec, ServiceStatus }) => ({
+    services: services.map(({ Spec, ServiceStatus }) => ({
       name: Spec.Name,
       job: 'ReplicatedJob' in (Spec.Mode ?? {}) || 'GlobalJob' in (Spec.Mode ?? {}),
-      running: ServiceStatus?.RunningTasks ?? undefined,
-      desired: ServiceStatus?.DesiredTasks ?? undefined,
+      running: ServiceStatus?.RunningTasks,
+      desired: ServiceStatus?.DesiredTasks,
     })),
   };
 }
@@ -192,9 +143,7 @@ async function look(engine: DockerEngine, signal: AbortSignal): Promise<SeenEngi
   const ask = { signal, timeout: PATIENCE };
   const [info, nodes] = await Promise.all([
     engine.json('/info', { ...ask, purpose: 'say how it is' }, infoSchema),
-    engine
-      .json('/nodes', { ...ask, purpose: 'list the nodes of its swarm' }, nodesSchema)
-      .catch(() => undefined),
+    listNodes(engine, signal).catch(() => undefined),
   ]);
   signal.throwIfAborted();
   const swarm = info.Swarm ?? {};
@@ -202,25 +151,19 @@ async function look(engine: DockerEngine, signal: AbortSignal): Promise<SeenEngi
   return {
     where: engine.where,
     name: info.Name,
-    ...known('version', info.ServerVersion),
-    ...known('rootDir', info.DockerRootDir),
-    ...known('nodeId', swarm.NodeID),
-    ...known('address', swarm.NodeAddr),
-    ...known('error', swarm.Error),
+    ...defined({
+      version: info.ServerVersion || undefined,
+      rootDir: info.DockerRootDir || undefined,
+    }),
+    ...defined({ nodeId: swarm.NodeID || undefined, address: swarm.NodeAddr || undefined }),
     state: states.find((s) => s === swarm.LocalNodeState) ?? 'inactive',
     manager: swarm.ControlAvailable === true,
     remoteManagers: (swarm.RemoteManagers ?? []).map((m) => ({
       id: m.NodeID ?? '',
       address: m.Addr ?? '',
     })),
-    ...defined({ nodes }),
+    ...defined({ nodes, error: swarm.Error || undefined }),
   };
-}
-
-function known<K extends string>(key: K, value: string | null | undefined): { [P in K]?: string } {
-  return value === null || value === undefined || value === ''
-    ? {}
-    : ({ [key]: value } as { [P in K]?: string });
 }
 
 function silent(where: string, node: string | undefined, reason: string): SeenEngine {
@@ -257,9 +200,9 @@ export interface Situation extends Survey {
   /** Engines that have to leave what they are in, or are in nothing, before they can join the swarm that lives. */
   outsiders: SeenEngine[];
   /** Entries of managers that can't come back, as the swarm was rebuilt without them. */
-  dead: NodeEntry[];
+  dead: SwarmNode[];
   /** Managers that belong to the swarm and are not there now; they may come back. */
-  absent: NodeEntry[];
+  absent: SwarmNode[];
   managers: { reachable: number; all: number };
   /** Services that run fewer tasks than they should. */
   short: string[];
@@ -278,7 +221,7 @@ export function situationOf(survey: Survey): Situation {
       ? []
       : answering.filter((e) => e !== lead && !locked.includes(e) && !belongs(e, nodes));
   // Its old entry says what it was told, e.g. labels: that is carried over when it joins.
-  const lives = (n: NodeEntry) =>
+  const lives = (n: SwarmNode) =>
     outsiders.some((e) => (e.nodeId === undefined ? e.name === nodeName(n) : e.nodeId === n.ID));
   return {
     ...survey,
@@ -306,7 +249,7 @@ function mayBelong(engine: SeenEngine, { lead }: Survey): boolean {
   );
 }
 
-function belongs(engine: SeenEngine, nodes: readonly NodeEntry[]): boolean {
+function belongs(engine: SeenEngine, nodes: readonly SwarmNode[]): boolean {
   const node = nodes.find((n) => n.ID === engine.nodeId);
   if (node === undefined || engine.state === 'inactive') return false;
   if (isMember(node)) return engine.manager;
@@ -325,6 +268,12 @@ export function portOf(address: string | undefined): string {
 }
 
 /** A node's name for people. */
-export function nodeName(node: NodeEntry): string {
+export function nodeName(node: SwarmNode): string {
   return node.Description?.Hostname ?? node.ID;
+}
+
+/** The nodes of an engine's swarm. @param timeout seconds */
+export function listNodes(engine: DockerEngine, signal: AbortSignal, timeout = PATIENCE) {
+  const request = { purpose: 'list the nodes of its swarm', signal, timeout };
+  return engine.json('/nodes', request, nodesSchema);
 }

@@ -50,8 +50,8 @@ function asWritten(portable: Portable, { value }: Definition, names: NameMap): P
   if (portable.kind !== 'service') return portable;
   const body = copyOf(portable.body) as JsonObject;
   const task = objectAt(body, 'TaskTemplate');
-  const written = objectAt(objectAt(value, 'Spec'), 'TaskTemplate');
-  const constraints = listAt(objectAt(written, 'Placement'), 'Constraints');
+  const written = objectAt(value, 'Spec', 'TaskTemplate');
+  const constraints = listAt(written, 'Placement', 'Constraints');
   if (constraints.length > 0) objectAt(task, 'Placement').Constraints = copyOf(constraints);
   const restart = objectAt(written, 'RestartPolicy');
   if (Object.keys(restart).length > 0) task.RestartPolicy = copyOf(restart);

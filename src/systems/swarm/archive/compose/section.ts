@@ -1,5 +1,5 @@
 import { Document, isScalar, Scalar, visit } from 'yaml';
-import { copyOf, drop, isObject, type Json, type JsonObject } from '../jsonValues';
+import { copyOf, drop, isObject, pathTo, type Json, type JsonObject } from '../jsonValues';
 import { STACK_LABEL } from '../layout';
 
 /** A value of a Compose file; what is undefined is left out. */
@@ -99,11 +99,6 @@ export function yamlText(file: WrittenMap, comment: string[]): string {
   );
 }
 
-const pathTo = (path: string, key: string): string =>
-  /^[A-Za-z_]\w*$/.test(key)
-    ? `${path}${path === '' ? '' : '.'}${key}`
-    : `${path}[${JSON.stringify(key)}]`;
-
 /**
  * What is still to be written of a definition. Each value is taken when it is written; whatever nobody took is a loss,
  * so that a field that this code does not know can't get lost in silence. A value of another type than was asked for is
@@ -181,11 +176,7 @@ export class Remainder {
   /** What stands under a key, to be taken apart. What is left of it is a loss. */
   within<T>(key: string, write: (inner: Remainder) => T): T | undefined {
     const value = this.take(key, isObject);
-    if (value === undefined) return undefined;
-    const inner = new Remainder(value, this.losses, this.owner, pathTo(this.path, key));
-    const written = write(inner);
-    inner.close();
-    return written;
+    return value && this.inner(value, pathTo(this.path, key), write);
   }
 
   /** The same for each object of a list. */
@@ -194,13 +185,16 @@ export class Remainder {
       key,
       (value): value is JsonObject[] => Array.isArray(value) && value.every(isObject),
     );
-    return (list ?? []).map((value, index) => {
-      const path = `${pathTo(this.path, key)}[${index}]`;
-      const inner = new Remainder(value, this.losses, this.owner, path);
-      const written = write(inner);
-      inner.close();
-      return written;
-    });
+    return (list ?? []).map((value, index) =>
+      this.inner(value, `${pathTo(this.path, key)}[${index}]`, write),
+    );
+  }
+
+  private inner<T>(value: JsonObject, path: string, write: (inner: Remainder) => T): T {
+    const inner = new Remainder(value, this.losses, this.owner, path);
+    const written = write(inner);
+    inner.close();
+    return written;
   }
 
   /** Names what nobody took. */

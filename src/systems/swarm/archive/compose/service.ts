@@ -169,7 +169,7 @@ export function writeService(
   const spec = new Remainder(portable.body, losses, `service ${portable.name}`);
   const name = shortName(stack, spec.text('Name') ?? '') ?? '';
   if (!isKey(name)) spec.lose('Name', `not ${stack}_ and a name that Compose takes`);
-  const container = objectAt(objectAt(portable.body, 'TaskTemplate'), 'ContainerSpec');
+  const container = objectAt(portable.body, 'TaskTemplate', 'ContainerSpec');
   const pinned = textAt(container, 'Image')?.includes('@') === true;
   const serviceLabels = ownLabels(spec, stack);
   const written = spec.within('TaskTemplate', (task) => {

@@ -15,7 +15,9 @@ describe('a dump that is written to a file', () => {
       });
       assert.ok(sink);
       await sink.write(Buffer.from('abc'));
-      await assert.rejects(sink.end({ bytes: 3, sha256: 'b' } as Parameters<typeof sink.end>[0]));
+      await assert.rejects(async () =>
+        sink.end({ bytes: 3, sha256: 'b' } as Parameters<typeof sink.end>[0]),
+      );
       assert.deepEqual(await readdir(folder), []);
     } finally {
       await rm(folder, { recursive: true });
