@@ -1,4 +1,6 @@
 import type { NamedBackup, ShownPolicy } from '../../src/app/messages/policyMessages';
+import type { ClusterConfig } from '../../src/core/config/parse';
+import { fileSettingsOf } from '../../src/sheets/policy';
 
 /** When the policy of the tests was read. */
 export const POLICY_READ_AT = '2026-05-03T10:00:00.000Z';
@@ -42,13 +44,15 @@ export function shownPolicy(changes: Partial<ShownPolicy> = {}): ShownPolicy {
       verify: { every: '30d' },
     },
     inherited: { maxBackups: 60, timeZone: 'Europe/Berlin' },
-    vault: { text: '/backups', saidBy: 'file' },
-    encryption: { text: 'With a passphrase (OpenPGP)', saidBy: 'cluster' },
-    hooks: {
-      before: [{ text: 'sync', saidBy: 'cluster' }],
-      after: [],
-      notices: [{ text: 'https://hooks.example.com', saidBy: 'file' }],
-    },
+    fileSettings: fileSettingsOf(
+      { vault: '/backups', encryption: { passphrase: { env: 'KEY' } } } as ClusterConfig,
+      {
+        vault: 'file',
+        encryption: 'cluster',
+        own: { before: [{ command: ['sync'] }] },
+        inherited: { notices: [{ webhook: 'https://hooks.example.com/secret' }] },
+      },
+    ),
     backups: [
       ...backupsEvery(1, 24),
       {

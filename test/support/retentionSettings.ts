@@ -1,5 +1,5 @@
 import type { RetentionPlan, RetentionSettings } from '../../src/core/retention/settings';
-import type { ShownRetention } from '../../src/app/messages/retentionMessages';
+import type { ShownPolicy } from '../../src/app/messages/policyMessages';
 
 /** When the settings of the tests were read. */
 export const READ_AT = '2026-05-03T10:00:00.000Z';
@@ -63,7 +63,7 @@ export function retentionPlan(changes: Partial<RetentionPlan> = {}): RetentionPl
 }
 
 /** What the editor tells the page. */
-export function shownRetention(changes: Partial<ShownRetention> = {}): ShownRetention {
+export function shownRetention(changes: Partial<ShownPolicy> = {}): ShownPolicy {
   return {
     cluster: 'shop',
     system: 'Upsun / Platform.sh',

@@ -1,102 +1,78 @@
 import * as z from 'zod';
 import { policySchema } from '../../core/config/policy';
-import type { EditedPolicy, SaidBy } from '../../core/config/policyText';
 import type { CopyTarget } from '../../core/config/policy';
+import type { EditedPolicy, SetIn } from '../../core/config/policyText';
 import type { PlanLine } from '../../core/plan';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
+import type { RetentionSettings } from '../../core/retention/settings';
 import type { ProblemShown } from './problemShown';
 
-/** What goes on beside the policy. `asked`: the editor asks the person. */
-export type PolicyBusy = 'reading' | 'planning' | 'asked' | 'saving';
-
-/** A fact of a cluster that is shown beside its policy and edited in the file. */
-export interface Beside {
-  text: string;
-  saidBy: SaidBy;
-}
-
-/** A backup, with what a person calls it. */
 export interface NamedBackup extends PolicyBackup {
   label?: string;
 }
 
-/** A cluster's policy as the page shows it. No secret is in it. */
-export interface ShownPolicy {
-  cluster: string;
-  /** "Consul". */
-  system: string;
-  /** The configuration file. */
-  file: string;
-  /** As in `dueOf`. */
-  key: string;
-  /** First one is the default. */
-  modes: readonly { id: string; title: string }[];
-  /** The platform keeps the backups; `settings`: how long is set there, by a page of ours. */
-  platform?: { settings: boolean };
-  /** ISO time at which the rest was read: the forecast begins there. Absent before the first time. */
-  at?: string;
-  /** What the entry says itself, and what the file says for all. */
-  own?: EditedPolicy;
-  inherited?: EditedPolicy;
-  vault?: Beside;
-  encryption?: Beside;
-  /** In their order, in words; addresses as hosts only. */
-  hooks?: { before: Beside[]; after: Beside[]; notices: Beside[] };
-  /** Where backups are copied, and how long copies stay there. */
-  copies?: readonly CopyTarget[];
-  /** Those there are; absent where they could not be read. */
-  backups?: NamedBackup[];
-  /** Who runs the schedules, as far as it can be seen from here. */
-  runs?: {
-    /** This editor does. */
-    here: boolean;
-    /** The last scheduled run of the cluster that the journal tells of, ISO time. */
-    last?: { at: string; state: string };
-  };
-  /** A change that is looked at before it is saved. The number is another for each plan. */
-  review?: { edited: EditedPolicy; items: PlanLine[]; goes: number; number: number };
-  busy?: PolicyBusy;
-  problem?: ProblemShown;
-  /** The file was changed meanwhile: it has been read anew. */
-  overtaken?: true;
-  /** A change was just saved. */
-  saved?: true;
-  /** What the page gave to be kept, as text, before it was closed. */
-  draft?: string;
+/** A setting that the form shows, but that is edited in the configuration file. */
+export interface FileSetting {
+  /** Path below the cluster: `policy.before`. */
+  field: string;
+  title: string;
+  values: string[];
+  setIn: SetIn;
 }
 
-const editedSchema = policySchema.omit({ before: true, after: true, notices: true });
+/** What the form shows: a cluster's policy if it has a `file`, otherwise a platform's retention. Contains no secret. */
+export interface ShownPolicy {
+  cluster: string;
+  /** Title of the cluster type. */
+  system: string;
+  /** ISO time of the last reading, where the forecast starts. */
+  at?: string;
+  /** A planned change. Each has its own number. `asks`: saving it needs a confirmation. */
+  review?: { kind: string; items: PlanLine[]; request?: string; asks: boolean; number: number };
+  busy?: 'reading' | 'planning' | 'asked' | 'saving';
+  problem?: ProblemShown;
+  /** Someone else changed the settings during the review, and they were read again. */
+  overtaken?: true;
+  /** The kind whose change was just saved. */
+  saved?: string;
+  /** Unsaved input from before the page was closed. */
+  draft?: string;
 
-/** What can be opened at its place in the configuration. */
-export const PLACES = ['policy', 'encryption', 'vault', 'before', 'after', 'notices'] as const;
-export type PolicyPlace = (typeof PLACES)[number];
+  settings?: RetentionSettings;
+
+  file?: string;
+  /** As in `dueOf`. */
+  key?: string;
+  /** The first is the default. */
+  modes?: readonly { id: string; title: string }[];
+  /** The platform stores the backups. With `settings`, it also makes and deletes them. */
+  platform?: { settings: boolean };
+  own?: EditedPolicy;
+  /** The file's policy for all clusters. */
+  inherited?: EditedPolicy;
+  fileSettings?: FileSetting[];
+  copies?: readonly CopyTarget[];
+  /** Left out if they could not be read. */
+  backups?: NamedBackup[];
+  /** Whether this editor runs the schedules, and the last scheduled run in the activity log. */
+  runs?: { here: boolean; last?: { started: string; state: string } };
+}
 
 /** From the page to the editor. */
 export const policyRequestSchema = z.discriminatedUnion('type', [
-  z.strictObject({ type: z.literal('ready') }),
-  z.strictObject({ type: z.literal('refresh') }),
-  /** Keeps what is typed for when the page is closed; empty: nothing any more. */
+  z.strictObject({
+    type: z.enum(['ready', 'refresh', 'cancel', 'diff', 'back', 'platform', 'setting']),
+  }),
+  /** The input has changed. The draft is empty if nothing is unsaved. */
   z.strictObject({ type: z.literal('keep'), draft: z.string().max(100_000) }),
-  /** Plans a change and shows it. */
-  z.strictObject({ type: z.literal('review'), edited: editedSchema }),
-  /** Shows the difference once more. */
-  z.strictObject({ type: z.literal('diff') }),
-  /** Saves the change that was reviewed. */
-  z.strictObject({ type: z.literal('save'), number: z.int() }),
-  /** Back to the fields. */
-  z.strictObject({ type: z.literal('back') }),
-  /** Opens the configuration at a place. */
-  z.strictObject({ type: z.literal('open'), place: z.enum(PLACES) }),
-  /** Opens the page of the platform's own settings. */
-  z.strictObject({ type: z.literal('platform') }),
-  /** Opens the setting by which this editor runs schedules. */
-  z.strictObject({ type: z.literal('setting') }),
+  z.strictObject({
+    type: z.literal('review'),
+    /** A platform's kind of environment, or `cluster`. */
+    kind: z.string().min(1).max(100),
+    edited: policySchema.omit({ before: true, after: true, notices: true }),
+  }),
+  /** `on` is the number of the review, or the field to show in the configuration file. */
+  z.strictObject({ type: z.enum(['save', 'open']), on: z.string().max(100) }),
 ]);
 
 export type PolicyRequest = z.infer<typeof policyRequestSchema>;
-
-/** From the editor to the page. */
-export interface PolicyReply {
-  type: 'policy';
-  shown: ShownPolicy;
-}

@@ -6,10 +6,17 @@ import { byGroup, forecast, present } from '../../core/retention/forecast';
 import { policyProblems } from '../../core/retention/settings';
 import type { RetainedBackup } from '../../core/retention/settings';
 import { cliErrors } from '../cliErrors';
-import { planLinesText } from '../planText';
 import type { WithCli } from '../cli';
 import { confirmByTyping, needConfirmation } from '../prompt';
-import { datesTable, listTable, policyText, settingsText } from '../retentionText';
+import { planNotices } from '../../sheets/planLines';
+import {
+  backupsTable,
+  datesTable,
+  dayText,
+  policyText,
+  settingsTable,
+} from '../../sheets/retention';
+import { counted } from '../../text/figures';
 import { indented } from '../../text/terminal';
 import {
   CLUSTER_HELP,
@@ -42,7 +49,7 @@ export function showRetentionCommand(retention: Command, withCli: WithCli): void
         const cluster = await retentionCluster(cli, name);
         const settings = await (await cli.operations()).retention({ cluster }, context);
         out.document({ cluster: name, ...settings });
-        out.text(settingsText(settings));
+        out.sheet({ tables: [settingsTable(settings)] });
         if (settings.editable !== true)
           out.note(`These settings can't be changed: ${settings.editable}.`);
       }),
@@ -81,7 +88,7 @@ export function setRetentionCommand(retention: Command, withCli: WithCli): void 
       const plan = await operations.planRetention({ cluster, change }, context);
       const { unifiedDiff } = await import('../unifiedDiff');
       out.text(`Plan: how long "${name}" keeps backups of ${kind.id}\n`);
-      out.text(planLinesText(plan.items));
+      out.sheet({ notices: planNotices(plan.items) });
       out.text(
         `\n${unifiedDiff(
           { name: 'now', text: plan.before },
@@ -104,7 +111,8 @@ export function setRetentionCommand(retention: Command, withCli: WithCli): void 
       );
       const settings = await operations.writeRetention({ cluster, plan }, context);
       out.document({ cluster: name, plan, written: true, settings });
-      out.text(`\nThe settings were changed. They are now:\n${settingsText(settings)}`);
+      out.text('\nThe settings were changed. They are now:\n');
+      out.sheet({ tables: [settingsTable(settings)] });
     }),
   );
 }
@@ -152,7 +160,7 @@ export function previewRetentionCommand(retention: Command, withCli: WithCli): v
       const previews = groupsOf(kind.existing, options.group).map(([group, existing]) => {
         const backups = forecast(policy, existing, now, until);
         const at = moments.map((moment) => ({ at: moment, backups: present(backups, moment) }));
-        return { group, at };
+        return { group, at, backups };
       });
       out.document({
         cluster: name,
@@ -167,9 +175,19 @@ export function previewRetentionCommand(retention: Command, withCli: WithCli): v
       for (const { severity, text } of policyProblems(policy)) {
         if (severity === 'warning') out.warn(text);
       }
-      for (const { group, at } of previews) {
+      for (const { group, at, backups } of previews) {
         if (group !== '') out.text(`\n${group}\n`);
-        out.text(options.at === undefined ? datesTable(at) : listTable(at));
+        if (options.at === undefined) {
+          const title = 'At the end of each month:';
+          out.sheet({ tables: [datesTable(title, backups, moments, { compact: true })] });
+          continue;
+        }
+        for (const one of at) {
+          out.text(
+            `\nAt the end of ${dayText(one.at)}: ${counted(one.backups.length, 'backup')}\n`,
+          );
+          out.sheet({ tables: [backupsTable('', one.backups, one.at)] });
+        }
       }
       out.note(
         'This is an estimate in UTC: the platform does not report when it makes and deletes backups.',
@@ -200,7 +218,7 @@ function refuseDates(moments: readonly Date[], now: Date): void {
   const wrong = moments.find((moment) => moment < now || moment > farthest);
   if (wrong === undefined) return;
   throw cliErrors.usage({
-    message: `${wrong.toISOString().slice(0, 10)} is outside the preview.`,
+    message: `${dayText(wrong)} is outside the preview.`,
     next: `Use a date from today up to ${FARTHEST_YEARS} years ahead.`,
   });
 }

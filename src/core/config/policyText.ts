@@ -1,5 +1,6 @@
 import { findNodeAtLocation, getNodeValue, parseTree } from 'jsonc-parser';
 import type { JSONPath } from 'jsonc-parser';
+import { defined } from '../defined';
 import { configErrors } from './configErrors';
 import { editConfig, EDITED_FIELDS } from './edit';
 import type { EditedField } from './edit';
@@ -9,8 +10,8 @@ import type { PolicyConfig } from './policy';
 /** What a cluster says of these itself; what is left out is the file's default. */
 export type EditedPolicy = Pick<PolicyConfig, EditedField>;
 
-/** Who says something of a cluster: its own entry, the file for all its clusters, or nobody. */
-export type SaidBy = 'cluster' | 'file' | 'nobody';
+/** Where a field is set: for the cluster, for all clusters of the file, or not at all. */
+export type SetIn = 'cluster' | 'file' | 'nobody';
 
 /** A cluster's policy as the file has it. */
 export interface WrittenPolicy {
@@ -18,8 +19,8 @@ export interface WrittenPolicy {
   own?: PolicyConfig;
   /** What the file says for all its clusters. */
   inherited?: PolicyConfig;
-  encryption: SaidBy;
-  vault: SaidBy;
+  encryption: SetIn;
+  vault: SetIn;
 }
 
 /**
@@ -33,17 +34,17 @@ export function readPolicy(text: string, cluster: string): WrittenPolicy {
   if (valueAt(text, ['clusters', cluster]) === undefined) {
     throw configErrors.invalid({ message: `The cluster "${cluster}" is no longer in the file.` });
   }
-  const saidBy = (field: string): SaidBy => {
+  const setIn = (field: string): SetIn => {
     if (valueAt(text, ['clusters', cluster, field]) !== undefined) return 'cluster';
     return valueAt(text, [field]) === undefined ? 'nobody' : 'file';
   };
   return {
-    ...(own !== undefined && { own: parsed(own, `The policy of "${cluster}"`) }),
+    ...(own !== undefined && { own: parsePolicy(own, `The policy of "${cluster}"`) }),
     ...(inherited !== undefined && {
-      inherited: parsed(inherited, 'The policy of the whole file'),
+      inherited: parsePolicy(inherited, 'The policy of the whole file'),
     }),
-    encryption: saidBy('encryption'),
-    vault: saidBy('vault'),
+    encryption: setIn('encryption'),
+    vault: setIn('vault'),
   };
 }
 
@@ -56,11 +57,7 @@ export function readPolicy(text: string, cluster: string): WrittenPolicy {
 export function editPolicy(text: string, cluster: string, edited: EditedPolicy): string {
   const path = ['clusters', cluster, 'policy'];
   const before = valueAt(text, path) as PolicyConfig | undefined;
-  const wanted = Object.fromEntries(
-    EDITED_FIELDS.flatMap((field) =>
-      edited[field] === undefined ? [] : [[field, edited[field]] as const],
-    ),
-  );
+  const wanted = editedFields(edited);
   if (before === undefined) {
     return Object.keys(wanted).length === 0 ? text : editConfig(text, path, wanted);
   }
@@ -77,6 +74,11 @@ export function editPolicy(text: string, cluster: string, edited: EditedPolicy):
   }, text);
   const isEmpty = Object.keys((valueAt(result, path) as object | undefined) ?? {}).length === 0;
   return isEmpty ? editConfig(text, path, undefined) : result;
+}
+
+/** The part of a policy that the form edits. */
+export function editedFields(policy: EditedPolicy): EditedPolicy {
+  return defined(Object.fromEntries(EDITED_FIELDS.map((field) => [field, policy[field]])));
 }
 
 type Schedules = NonNullable<PolicyConfig['schedules']>;
@@ -110,22 +112,19 @@ function editFields(text: string, path: JSONPath, before: object, after: object)
   );
 }
 
-/** Where in the text a policy, or what stands beside it, begins; the cluster's entry where it says nothing of it. */
-export function offsetOf(text: string, cluster: string, field: string, saidBy: SaidBy): number {
+/** Where the field that applies to a cluster starts in the text; where the cluster starts if the field is not set. */
+export function offsetOf(text: string, cluster: string, field: string): number {
   const tree = parseTree(text);
-  const paths = {
-    cluster: [['clusters', cluster, ...field.split('.')]],
-    file: [field.split('.')],
-    nobody: [],
-  }[saidBy];
-  for (const path of [...paths, ['clusters', cluster]]) {
+  const names = field.split('.');
+  for (const path of [['clusters', cluster, ...names], names, ['clusters', cluster]]) {
     const node = tree && findNodeAtLocation(tree, path);
     if (node !== undefined) return node.parent?.offset ?? node.offset;
   }
   return 0;
 }
 
-function parsed(value: unknown, whose: string): PolicyConfig {
+/** @throws `config.invalid` */
+export function parsePolicy(value: unknown, whose: string): PolicyConfig {
   const result = policySchema.safeParse(value);
   if (result.success) return result.data;
   const [issue] = result.error.issues;

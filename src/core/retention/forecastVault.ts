@@ -1,4 +1,3 @@
-import { defined } from '../defined';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { Rhythm } from '../schedule/moments';
 import { momentsOf } from '../schedule/moments';
@@ -9,6 +8,7 @@ import type { Entry, Span, ForecastBackup } from './course';
 import type { VaultRetention } from '../config/policy';
 import { isSound } from './guards';
 import { olderFirst } from './order';
+import { retentionOf } from './settings';
 
 /** Of how many backups the mean is taken that tells how big coming ones will be. */
 const SAMPLES = 10;
@@ -58,15 +58,14 @@ export function forecastVault(
   const counted = [...backups.filter(isSound), ...coming.map((one) => asComing(one, size.bytes))];
   counted.sort(olderFirst);
   const isComing = new Set(coming.map(({ id }) => id));
-  const { schedules = [], manualCount, maxBackups, timeZone: zone } = keep;
-  const model = { schedules, ...defined({ manualCount, maxBackups }) };
+  const options = { whose: 'vault', zone: keep.timeZone, isGuarded: true } as const;
   const entries = counted.map(({ created, scheduled, ...backup }): Entry => ({
     ...backup,
     made: created,
     automated: scheduled,
     existing: !isComing.has(backup.id),
   }));
-  const course = courseOf(model, entries, span, { whose: 'vault', zone, isGuarded: true });
+  const course = courseOf(retentionOf(keep), entries, span, options);
   const told = course.map((one, at): VaultForecastBackup => {
     const { bytes, pinned, created } = counted[at] as PolicyBackup;
     const isAhead = one.existing && created > span.from;

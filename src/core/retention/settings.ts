@@ -1,3 +1,4 @@
+import { defined } from '../defined';
 import type { PlanLine } from '../plan';
 import { intervalProblem } from './interval';
 import type { Whose } from './interval';
@@ -62,6 +63,14 @@ export interface RetentionPolicy {
   manualCount?: number;
   /** Of all backups. */
   maxBackups?: number;
+}
+
+/** The schedules and limits of a cluster's policy. */
+export function retentionOf(policy: {
+  [Field in keyof RetentionPolicy]?: RetentionPolicy[Field] | undefined;
+}): RetentionPolicy {
+  const { schedules = [], manualCount, maxBackups } = policy;
+  return { schedules, ...defined({ manualCount, maxBackups }) };
 }
 
 /** Something about a policy that can't be, or that is hardly meant. */

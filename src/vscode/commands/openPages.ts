@@ -2,9 +2,9 @@ import * as vscode from 'vscode';
 import { coreErrors } from '../../core/errors';
 import { commands, views } from '../../ids';
 import { NOT_RUNNING, worstFirst } from '../../sheets/clusterState';
-import { showPolicy } from '../panels/policyPanel';
+import { policyPanels } from '../panels/policyPanel';
 import { showRecovery } from '../panels/recoveryPanel';
-import { showRetention } from '../panels/retentionPanel';
+import { retentionPanels } from '../panels/retentionPanel';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseCluster } from './choose';
@@ -41,7 +41,7 @@ const RUN_HERE = 'Run in This Editor';
 /** *Edit Policy…*: when a cluster's backups are made, how long they are kept, how often they are checked. */
 export async function editPolicy(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to edit its policy');
-  if (entry !== undefined) await showPolicy(services, entry);
+  if (entry !== undefined) await policyPanels.show(services, entry);
 }
 
 /** *Edit Retention on the Platform…*: how long a platform keeps its backups, shown and changed. */
@@ -54,7 +54,7 @@ export async function editRetention(services: Services, argument?: ClusterArgume
       message: `${entry.definition.title} has no retention settings of its own.`,
     });
   }
-  await showRetention(services, entry);
+  await retentionPanels.show(services, entry);
 }
 
 function hasRetention({ definition }: ClusterEntry): boolean {

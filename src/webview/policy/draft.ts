@@ -1,201 +1,208 @@
-import { defined } from '../../core/defined';
-import { EDITED_FIELDS } from '../../core/config/edit';
-import type { EditedField } from '../../core/config/edit';
+import type { ShownPolicy } from '../../app/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/policyText';
-import { effectivePolicy } from '../../core/policy/effective';
-import { intervalProblem } from '../../core/retention/interval';
-import { policyProblems } from '../../core/retention/settings';
+import { defined } from '../../core/defined';
+import { intervalProblem, parseInterval } from '../../core/retention/interval';
+import type { Whose } from '../../core/retention/interval';
+import { policyProblems, retentionOf } from '../../core/retention/settings';
+import type { RetentionOfKind, RetentionSchedule } from '../../core/retention/settings';
 import { isTimeZone } from '../../core/retention/zone';
-import {
-  countProblem,
-  draftActions,
-  everyProblem,
-  keysOf,
-  rowsOf,
-  scheduleOf,
-} from '../shared/draftRows';
-import type { DraftRow } from '../shared/draftRows';
 
-/** A field that holds a line of text; an empty one says nothing: then the file's default counts. */
-export type Line = Exclude<EditedField, 'schedules' | 'verify'> | 'every' | 'rate';
+/** What is edited: a cluster's policy, or a platform's policy for one kind of environment. */
+export interface Subject extends Partial<RetentionOfKind> {
+  id: string;
+  whose: Whose;
+  own?: EditedPolicy | undefined;
+  inherited?: EditedPolicy | undefined;
+}
 
-export const LINES: readonly Line[] = [
-  ...EDITED_FIELDS.filter((field) => field !== 'schedules' && field !== 'verify'),
-  'every',
-  'rate',
-];
+export function subjectsOf({ at, settings, own, inherited }: ShownPolicy): Subject[] {
+  if (at === undefined) return [];
+  if (!settings) return [{ id: 'cluster', whose: 'vault', own, inherited }];
+  return settings.kinds.map((kind) => ({ ...kind, whose: 'platform', own: kind.policy }));
+}
 
-/** What the cluster says itself of its policy, as it stands in the fields, right or wrong. */
+/** The input, valid or not. Without `rows`, and for an empty line, the file's default applies. */
 export interface Draft {
-  /** Undefined: it says nothing of schedules. */
-  rows?: DraftRow[];
-  lines: Record<Line, string>;
+  rows?: Row[] | undefined;
+  lines: Partial<Record<Line, string>>;
 }
 
-/** What is wrong, by the field's key; empty where nothing is. */
-export type Problems = Readonly<Record<string, string>>;
+/** A schedule. The unit is empty if the interval could not be parsed. */
+export interface Row {
+  every: string;
+  unit: string;
+  kept: string;
+}
 
-/** The fields of what a cluster says itself. */
-export function draftOf(own: EditedPolicy | undefined): Draft {
-  const lines = Object.fromEntries(LINES.map((line) => [line, valueOf(own, line)]));
-  return {
-    ...(own?.schedules !== undefined && { rows: rowsOf(own.schedules, 'vault') }),
-    lines: lines as Record<Line, string>,
+/** The label of each field, and its default. */
+export const LINES = {
+  manualCount: ['Made by hand: keep the newest', 'all'],
+  maxBackups: ['In total: keep at most', 'no limit'],
+  timeZone: ['Time zone', 'UTC'],
+  at: ['Time of day', '00:00'],
+  jitter: ['Delay each run by up to', 'nothing'],
+  mode: ['Mode', ''],
+  retries: ['Retries after a failure', '5 times'],
+  smallerBy: ['Smaller by more than (%)', '50'],
+  every: ['Verify each backup every', 'never'],
+  rate: ['Maximum read speed (MB per second)', '50'],
+} as const;
+
+export type Line = keyof typeof LINES;
+const NAMES = Object.keys(LINES) as Line[];
+
+export function draftOf({ own, whose }: Pick<Subject, 'own' | 'whose'>): Draft {
+  const values = { ...own, ...own?.verify };
+  const rowOf = ({ interval, count }: RetentionSchedule): Row => {
+    const { number = interval, unit = '' } = parseInterval(interval, whose) ?? {};
+    return { every: String(number), unit, kept: String(count) };
   };
+  const lines = Object.fromEntries(NAMES.map((line) => [line, String(values[line] ?? '')]));
+  return { rows: own?.schedules?.map(rowOf), lines };
 }
 
-/** A draft that was kept as text, maybe by another version; undefined where it is none. */
-export function readDraft(text: string): Draft | undefined {
+/** A draft that was stored as text, possibly by another version. */
+export function parseDraft(text: string): Draft | undefined {
   try {
-    const { rows, lines } = JSON.parse(text) as Partial<Draft>;
-    const known = LINES.map((line) => [line, lines?.[line] ?? '']);
-    const fields = Object.fromEntries(known) as Draft['lines'];
-    return { ...(Array.isArray(rows) ? { rows } : {}), lines: fields };
+    const { rows, lines } = JSON.parse(text) as Draft;
+    return { rows: Array.isArray(rows) ? rows : undefined, lines: { ...lines } };
   } catch {
     return undefined;
   }
 }
 
-/** What a policy says in a field, as it is typed; empty where it says nothing. */
-export function valueOf(policy: EditedPolicy | undefined, line: Line): string {
-  const value =
-    line === 'every' || line === 'rate'
-      ? policy?.verify?.[line]
-      : policy?.[line as keyof EditedPolicy];
-  return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
+export function isUnchanged(draft: Draft, subject: Subject): boolean {
+  const text = ({ rows, lines }: Draft) =>
+    JSON.stringify([
+      rows?.map(({ every, unit, kept }) => [every + unit, kept]),
+      NAMES.map((line) => lines[line] ?? ''),
+    ]);
+  return text(draft) === text(draftOf(subject));
 }
 
-/** What the fields say; undefined where one of them is wrong. */
-export function editedOf(
-  draft: Draft,
-  inherited: EditedPolicy | undefined,
-): EditedPolicy | undefined {
-  return Object.keys(problemsOf(draft, inherited)).length > 0 ? undefined : figures(draft);
+export interface Checked {
+  /** By field: a line, `schedules.0.interval` or `schedules.0.count`. */
+  problems: Partial<Record<string, string>>;
+  warnings: string[];
+  /** Left out if there are problems. */
+  edited?: EditedPolicy;
 }
 
-/** Whether the fields say what the file says. */
-export function isUnchanged(draft: Draft, own: EditedPolicy | undefined): boolean {
-  const plain = (one: Draft) =>
-    JSON.stringify([one.rows?.map(({ key: _, ...row }) => row), one.lines]);
-  return plain(draft) === plain(draftOf(own));
-}
-
-/** What is wrong with the fields, in words. */
-export function problemsOf(draft: Draft, inherited: EditedPolicy | undefined): Problems {
-  const problems: Record<string, string> = {};
-  const tell = (key: string | undefined, text: string | undefined) => {
-    if (key !== undefined && text !== undefined) problems[key] ??= text;
-  };
-  for (const row of draft.rows ?? []) {
-    tell(keysOf(row).every, everyProblem(row, 'vault'));
-    tell(keysOf(row).kept, countProblem(row.kept));
+export function check(draft: Draft, subject: Subject): Checked {
+  const { rows, lines } = draft;
+  const { whose, inherited } = subject;
+  const found: Checked['problems'] = {};
+  rows?.forEach((row, at) => {
+    found[`schedules.${at}.interval`] = everyProblem(row);
+    found[`schedules.${at}.count`] = countProblem(row.kept);
+  });
+  // A limit that a platform has can be changed, but not removed.
+  const required = whose === 'platform' ? draftOf(subject).lines : {};
+  for (const line of NAMES) {
+    if (lines[line] || required[line]) found[line] = lineProblem(line, lines[line] ?? '');
   }
-  for (const line of LINES) tell(line, lineProblem(line, draft.lines[line]));
-  if (draft.lines.rate !== '' && draft.lines.every === '') {
-    tell('every', 'First set how often backups are verified.');
+  if (lines.rate && !lines.every) found['every'] = 'First set how often backups are verified.';
+  const edited = policyOf(draft);
+  const together = policyProblems(retentionOf({ ...inherited, ...edited }), whose);
+  for (const { severity, field, text } of together) {
+    if (severity === 'blocker') found[field] ??= text;
   }
-  if (Object.keys(problems).length > 0) return problems;
-  for (const { severity, field, text } of problemsTogether(draft, inherited)) {
-    if (severity === 'blocker') tell(keyOf(draft, field), text);
-  }
-  return problems;
+  const problems = defined(found);
+  if (Object.keys(problems).length > 0) return { problems, warnings: [] };
+  return { problems, warnings: together.map(({ text }) => text), edited };
 }
 
-/** What is possible and hardly meant, in words; empty where nothing is, or where something is wrong. */
-export function warningsOf(draft: Draft, inherited: EditedPolicy | undefined): string[] {
-  if (editedOf(draft, inherited) === undefined) return [];
-  return problemsTogether(draft, inherited).map(({ text }) => text);
+function policyOf({ rows, lines }: Draft): EditedPolicy {
+  const text = (line: Line) => (lines[line] === '' ? undefined : lines[line]);
+  const number = (line: Line) => (lines[line] ? Number(lines[line]) : undefined);
+  return defined({
+    schedules: rows?.map((row) => ({ interval: row.every + row.unit, count: Number(row.kept) })),
+    manualCount: number('manualCount'),
+    maxBackups: number('maxBackups'),
+    timeZone: text('timeZone'),
+    at: text('at'),
+    jitter: text('jitter'),
+    mode: text('mode'),
+    retries: number('retries'),
+    smallerBy: number('smallerBy'),
+    verify: lines.every ? { every: lines.every, ...defined({ rate: number('rate') }) } : undefined,
+  });
 }
 
-/** With what the file says for all: together they have to make sense. */
-function problemsTogether(draft: Draft, inherited: EditedPolicy | undefined) {
-  const {
-    schedules = [],
-    manualCount,
-    maxBackups,
-  } = effectivePolicy({ inherited, own: figures(draft) }) ?? {};
-  return policyProblems({ schedules, ...defined({ manualCount, maxBackups }) }, 'vault');
+function everyProblem({ every, unit }: Row): string | undefined {
+  if (unit === '') return `“${every}” is not a valid interval. Enter a number and choose a unit.`;
+  if (every === '') return 'Enter a number, 1 or more.';
+  return /^\d+$/.test(every) ? undefined : 'Enter digits only, and choose the unit next to it.';
 }
 
-const NUMBER = /^(0|[1-9]\d{0,5})(\.\d{1,3})?$/;
-const TIME = /^([01]\d|2[0-3]):[0-5]\d$/;
+function countProblem(text: string): string | undefined {
+  if (text === '') return 'Enter a number.';
+  return /^(0|[1-9]\d{0,5})$/.test(text) ? undefined : 'Enter a whole number of up to six digits.';
+}
 
 function lineProblem(line: Line, text: string): string | undefined {
-  if (text === '') return undefined;
+  const number = /^(0|[1-9]\d{0,5})(\.\d{1,3})?$/.test(text) ? Number(text) : NaN;
   switch (line) {
     case 'manualCount':
     case 'maxBackups':
       return countProblem(text);
     case 'retries':
-      return countProblem(text) ?? (Number(text) > 20 ? 'Enter 20 or less.' : undefined);
+      return countProblem(text) ?? (number > 20 ? 'Enter 20 or less.' : undefined);
     case 'timeZone':
       return isTimeZone(text) ? undefined : 'Unknown time zone. Use a name such as Europe/Berlin.';
     case 'at':
-      return TIME.test(text) ? undefined : 'Enter a time such as 02:30.';
+      return /^([01]\d|2[0-3]):[0-5]\d$/.test(text) ? undefined : 'Enter a time such as 02:30.';
     case 'jitter':
     case 'every':
       return intervalProblem(text, 'vault');
     case 'smallerBy':
-      return NUMBER.test(text) && Number(text) >= 1 && Number(text) <= 100
-        ? undefined
-        : 'Enter a number from 1 to 100.';
+      return number >= 1 && number <= 100 ? undefined : 'Enter a number from 1 to 100.';
     case 'rate':
-      return NUMBER.test(text) && Number(text) > 0 ? undefined : 'Enter a number above 0.';
+      return number > 0 ? undefined : 'Enter a number above 0.';
     case 'mode':
       return undefined;
   }
 }
 
-/** What the fields say, whether it can be or not. */
-function figures({ rows, lines }: Draft): EditedPolicy {
-  const text = (line: 'timeZone' | 'at' | 'jitter' | 'mode') =>
-    lines[line] === '' ? {} : { [line]: lines[line] };
-  const number = (line: 'manualCount' | 'maxBackups' | 'retries' | 'smallerBy' | 'rate') =>
-    lines[line] === '' ? {} : { [line]: Number(lines[line]) };
-  const verify = { every: lines.every, ...number('rate') };
-  return {
-    ...defined({ schedules: rows?.map(scheduleOf) }),
-    ...number('manualCount'),
-    ...number('maxBackups'),
-    ...text('timeZone'),
-    ...text('at'),
-    ...text('jitter'),
-    ...text('mode'),
-    ...number('retries'),
-    ...number('smallerBy'),
-    ...(lines.every === '' ? {} : { verify }),
-  };
+/** Where the value of a field comes from: the cluster, the file or the default. */
+export function sourceText(line: Line, { lines }: Draft, shown: ShownPolicy): string {
+  const modes = line === 'mode' ? (shown.modes ?? []) : [];
+  const inherited = draftOf({ own: shown.inherited, whose: 'vault' }).lines[line];
+  // The file's read speed does not apply to the cluster's own verification.
+  const value = line === 'rate' && lines.every ? '' : inherited;
+  const file = modes.find(({ id }) => id === value)?.title ?? value;
+  if (lines[line]) return file ? `Set for this cluster. File: ${file}` : 'Set for this cluster';
+  return file ? `From the file: ${file}` : `Default: ${modes[0]?.title ?? LINES[line][1]}`;
 }
 
-/** Which field a problem of a policy stands beside; the schedules of the file have none. */
-function keyOf({ rows }: Draft, field: string): string | undefined {
-  const [first, index, part] = field.split('.');
-  if (first === 'manualCount' || first === 'maxBackups') return first;
-  const row = rows?.[Number(index)];
-  return row && (part === 'count' ? keysOf(row).kept : keysOf(row).every);
+const each = (unit: string, count: number): Row => ({ every: '1', unit, kept: String(count) });
+
+/** Adds the first common schedule that is missing. */
+export function withRow(rows: readonly Row[]): Row[] {
+  const common = [each('d', 7), each('w', 4), each('M', 12), each('h', 24), each('y', 1)];
+  const isNew = ({ unit }: Row) => !rows.some((row) => row.every === '1' && row.unit === unit);
+  return [...rows, common.find(isNew) ?? each('d', 1)];
 }
 
-/** Whether there is something of a cluster's policy to be reviewed, and what it is about. */
-export function policyActions(options: {
-  draft: Draft;
-  own: EditedPolicy | undefined;
-  inherited: EditedPolicy | undefined;
-  busy: boolean;
-  onReview: (edited: EditedPolicy) => void;
-  onUndo: () => void;
-}): HTMLElement[] {
-  const { draft, own, inherited, busy, onReview, onUndo } = options;
-  return draftActions({
-    isChanged: !isUnchanged(draft, own),
-    wrong: Object.keys(problemsOf(draft, inherited)).length,
-    warnings: warningsOf(draft, inherited),
-    busy,
-    shows: 'Shows the changed file. Nothing is saved yet',
-    before: 'Nothing is saved until you have reviewed the change.',
-    onReview: () => {
-      const edited = editedOf(draft, inherited);
-      if (edited !== undefined) onReview(edited);
-    },
-    onUndo,
-  });
+export const PRESETS = [
+  {
+    title: 'Hourly and daily',
+    hint: 'Hourly backups are kept for a day, and daily backups for a week.',
+    rows: [each('h', 24), each('d', 7)],
+  },
+  {
+    title: 'Days, weeks and months',
+    hint: 'A backup every day. Seven daily, four weekly and twelve monthly backups are kept.',
+    rows: [each('d', 7), each('w', 4), each('M', 12)],
+  },
+  {
+    title: 'Daily for a month',
+    hint: 'A backup every day. The newest thirty are kept.',
+    rows: [each('d', 30)],
+  },
+];
+
+/** A preset also turns on verification, unless that is already set. */
+export function withPreset({ lines }: Draft, rows: Row[], { inherited }: Subject): Draft {
+  return { rows, lines: lines.every || inherited?.verify ? lines : { ...lines, every: '30d' } };
 }

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { commands } from '../../../src/ids';
-import { showPolicy } from '../../../src/vscode/panels/policyPanel';
+import { policyPanels } from '../../../src/vscode/panels/policyPanel';
 import type { PolicyPanel } from '../../../src/vscode/panels/policyPanel';
 import type { Services } from '../../../src/vscode/services';
 import { editorUi } from '../../../src/vscode/ui';
@@ -66,10 +66,10 @@ describe('The panel of a cluster’s policy', () => {
   const open = () => {
     const entry = services.store.entries.find(({ config }) => config.name === 'prod');
     assert.ok(entry);
-    return showPolicy(services, entry);
+    return policyPanels.show(services, entry);
   };
   const save = (panel: PolicyPanel) =>
-    panel.receive({ type: 'save', number: panel.shown.review?.number });
+    panel.receive({ type: 'save', on: String(panel.shown.review?.number) });
   const tabs = () => vscode.window.tabGroups.all.flatMap((group) => group.tabs);
 
   it('is opened by its command, and shows who says what', async () => {
@@ -79,14 +79,14 @@ describe('The panel of a cluster’s policy', () => {
     const { shown } = await open();
     assert.deepEqual(shown.inherited, { maxBackups: 30 });
     assert.equal(shown.own?.schedules?.length, 2);
-    assert.equal(shown.vault?.saidBy, 'file');
-    assert.equal(shown.encryption?.saidBy, 'nobody');
+    assert.equal(shown.fileSettings?.[0]?.setIn, 'file');
+    assert.equal(shown.fileSettings[1]?.setIn, 'nobody');
     assert.deepEqual(shown.backups, []);
   });
 
   it('compares the file with what it will be, and saves that to the letter', async () => {
     const panel = await open();
-    await panel.receive({ type: 'review', edited: EDITED });
+    await panel.receive({ type: 'review', kind: 'cluster', edited: EDITED });
     await until('a comparison', () =>
       tabs().some(({ input }) => input instanceof vscode.TabInputTextDiff),
     );
@@ -98,16 +98,26 @@ describe('The panel of a cluster’s policy', () => {
     assert.equal(await readFile(file, 'utf8'), TEXT);
     await save(panel);
     assert.equal(await readFile(file, 'utf8'), AFTER);
-    assert.equal(panel.shown.saved, true);
+    assert.equal(panel.shown.saved, 'cluster');
     assert.equal(panel.shown.own?.manualCount, 3);
     assert.equal(panel.shown.review, undefined);
     const [entry] = services.store.entries;
     assert.equal(entry?.config.policy?.schedules?.[0]?.count, 12);
   });
 
+  it('no longer says "Saved" once the change is undone in the file', async () => {
+    const panel = await open();
+    await panel.receive({ type: 'review', kind: 'cluster', edited: EDITED });
+    await save(panel);
+    await writeFile(file, TEXT);
+    await services.store.reload();
+    await until('the old policy', () => panel.shown.own?.manualCount === undefined);
+    assert.equal(panel.shown.saved, undefined);
+  });
+
   it('saves nothing where the file was changed meanwhile, and shows it anew', async () => {
     const panel = await open();
-    await panel.receive({ type: 'review', edited: EDITED });
+    await panel.receive({ type: 'review', kind: 'cluster', edited: EDITED });
     const other = TEXT.replace('"maxBackups": 30', '"maxBackups": 20');
     await writeFile(file, other);
     await save(panel);
@@ -120,16 +130,20 @@ describe('The panel of a cluster’s policy', () => {
 
   it('refuses what its page would not ask, and says what can’t be', async () => {
     const panel = await open();
-    await panel.receive({ type: 'review', edited: { ...EDITED, before: [{ command: ['x'] }] } });
+    await panel.receive({
+      type: 'review',
+      kind: 'cluster',
+      edited: { ...EDITED, before: [{ command: ['x'] }] },
+    });
     assert.equal(panel.shown.review, undefined);
-    await panel.receive({ type: 'review', edited: { mode: 'sideways' } });
+    await panel.receive({ type: 'review', kind: 'cluster', edited: { mode: 'sideways' } });
     assert.equal(panel.shown.problem?.code, 'config.invalid');
     assert.match(panel.shown.problem.message, /no mode "sideways"/);
   });
 
   it('opens the file at the place that counts', async () => {
     const panel = await open();
-    await panel.receive({ type: 'open', place: 'vault' });
+    await panel.receive({ type: 'open', on: 'vault' });
     await until('the file', () => vscode.window.activeTextEditor?.document.uri.fsPath === file);
     const editor = vscode.window.activeTextEditor;
     assert.ok(editor);

@@ -4,7 +4,7 @@ import { systemById } from '../../../src/systems/registry';
 import { coreErrors } from '../../../src/core/errors';
 import type { RetentionPlan, RetentionSettings } from '../../../src/core/retention/settings';
 import { commands } from '../../../src/ids';
-import { showRetention } from '../../../src/vscode/panels/retentionPanel';
+import { retentionPanels } from '../../../src/vscode/panels/retentionPanel';
 import type { RetentionPanel } from '../../../src/vscode/panels/retentionPanel';
 import type { Services } from '../../../src/vscode/services';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
@@ -66,17 +66,18 @@ describe('The panel of a platform’s retention', () => {
       refreshBackups: () => Promise.resolve(),
     };
     const mine = { ...services, ui, client: { call }, store } as unknown as Services;
-    const panel = await showRetention(mine, entry);
+    const panel = await retentionPanels.show(mine, entry);
     return { panel, ui, name, entry, mine };
   }
 
   const review = (panel: RetentionPanel) =>
     panel.receive({
       type: 'review',
-      change: { kind: 'production', policy: { schedules: [{ interval: '1d', count: 3 }] } },
+      kind: 'production',
+      edited: { schedules: [{ interval: '1d', count: 3 }] },
     });
   const send = (panel: RetentionPanel) =>
-    panel.receive({ type: 'send', number: panel.shown.review?.number });
+    panel.receive({ type: 'save', on: String(panel.shown.review?.number) });
   const tabs = () => vscode.window.tabGroups.all.flatMap((group) => group.tabs);
 
   it('reads the settings when it opens, once a cluster', async () => {
@@ -84,7 +85,7 @@ describe('The panel of a platform’s retention', () => {
     await until('a tab', () => tabs().some(({ label }) => label === `Retention: ${name}`));
     assert.deepEqual(panel.shown.settings, settings);
     assert.ok(Math.abs(Date.parse(panel.shown.at ?? '') - Date.now()) < 60_000);
-    assert.equal(await showRetention(mine, entry), panel);
+    assert.equal(await retentionPanels.show(mine, entry), panel);
     assert.equal(tabs().filter(({ label }) => label === `Retention: ${name}`).length, 1);
     assert.deepEqual(methods(), ['retention', 'retention']);
   });
@@ -92,7 +93,13 @@ describe('The panel of a platform’s retention', () => {
   it('shows the change in the editor’s own comparison, the page still in sight', async () => {
     const { panel, name } = await open();
     await review(panel);
-    assert.deepEqual(panel.shown.review?.plan, plan);
+    assert.deepEqual(panel.shown.review, {
+      kind: 'production',
+      items: plan.items,
+      request: plan.request,
+      asks: true,
+      number: 1,
+    });
     await until('a comparison', () =>
       tabs().some(({ input }) => input instanceof vscode.TabInputTextDiff),
     );
@@ -132,16 +139,16 @@ describe('The panel of a platform’s retention', () => {
     assert.deepEqual(calls.at(-1)?.params['plan'], plan);
     assert.equal(typeof calls.at(-1)?.params['activityId'], 'string');
     assert.deepEqual(panel.shown.settings, settings);
-    assert.equal(panel.shown.sent, 'production');
+    assert.equal(panel.shown.saved, 'production');
     assert.equal(panel.shown.review, undefined);
   });
 
   it('sends no other plan than the one that the page showed, and none that is blocked', async () => {
     const { panel } = await open({ decisions: [] });
-    await panel.receive({ type: 'send', number: 1 });
+    await panel.receive({ type: 'save', on: '1' });
     await review(panel);
     const { number = 0 } = panel.shown.review ?? {};
-    await panel.receive({ type: 'send', number: number + 1 });
+    await panel.receive({ type: 'save', on: String(number + 1) });
     plan = retentionPlan({ items: [{ ...warning, severity: 'blocker' }] });
     await review(panel);
     await send(panel);
@@ -160,7 +167,7 @@ describe('The panel of a platform’s retention', () => {
     assert.deepEqual(panel.shown.settings, settings);
     assert.equal(panel.shown.review, undefined);
     // What was overtaken can't be sent any more.
-    await panel.receive({ type: 'send', number: 1 });
+    await panel.receive({ type: 'save', on: '1' });
     assert.equal(methods().filter((method) => method === 'writeRetention').length, 1);
   });
 
@@ -188,8 +195,8 @@ describe('The panel of a platform’s retention', () => {
     const wrong = [
       undefined,
       { type: 'write' },
-      { type: 'review', change: { kind: 'production', policy: { schedules: 'all' } } },
-      { type: 'review', change: { kind: '', policy: { schedules: [] } } },
+      { type: 'review', kind: 'production', edited: { schedules: 'all' } },
+      { type: 'review', kind: '', edited: { schedules: [] } },
     ];
     for (const message of wrong) await panel.receive(message);
     assert.deepEqual(methods(), ['retention']);

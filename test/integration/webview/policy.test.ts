@@ -71,11 +71,20 @@ describe('The page of a cluster’s policy in a browser', function () {
     screen = await ScreenPage.open('policy');
     const { at: _, ...unread } = shownPolicy({ draft: kept10.draft });
     await show(unread);
-    await show();
+    await show(shownPolicy({ draft: kept10.draft }));
     await screen.page.getByRole('heading', { name: 'Not saved yet' }).waitFor();
     assert.equal(await kept(1).inputValue(), '10');
     await button('Undo Changes').click();
     assert.deepEqual(await last(), { type: 'keep', draft: '' });
+  });
+
+  it('no longer says "Saved" after a further change is undone', async () => {
+    await show(shownPolicy({ saved: 'cluster' }));
+    const saved = screen.page.getByRole('heading', { name: 'Saved', exact: true });
+    await saved.waitFor();
+    await kept(1).fill('10');
+    await button('Undo Changes').click();
+    assert.equal(await saved.count(), 0);
   });
 
   it('draws no forecast of backups that follow each other too closely, and says so', async () => {
@@ -90,7 +99,10 @@ describe('The page of a cluster’s policy in a browser', function () {
     await show();
     const zone = screen.page.getByLabel('Time zone');
     await zone.fill('Nowhere');
-    assert.match(await screen.page.locator('#problem-timeZone').innerText(), /time zone/);
+    assert.match(
+      await screen.page.locator('.text-field', { has: zone }).locator('.problem').innerText(),
+      /time zone/,
+    );
     assert.equal(await zone.getAttribute('aria-invalid'), 'true');
     assert.ok(await button('Review the Change…').isDisabled());
     await button('Undo Changes').click();
@@ -127,9 +139,9 @@ describe('The page of a cluster’s policy in a browser', function () {
     const { mouse } = screen.page;
     await mouse.move(seen.x + seen.width / 4, seen.y + 20);
     await mouse.down();
-    const before = await drawing().first().elementHandle();
+    const before = await drawing().first().innerHTML();
     await show(shownPolicy({ backups: backupsEvery(1, 30) }));
-    assert.ok(await before.evaluate((element) => !element.isConnected));
+    assert.notEqual(await drawing().first().innerHTML(), before);
     await mouse.move(seen.x + seen.width / 2, seen.y + 20);
     assert.ok(Math.abs(Number(await slider().inputValue()) - 182) <= 1);
     await mouse.up();
@@ -147,7 +159,7 @@ describe('The page of a cluster’s policy in a browser', function () {
       .waitFor();
     await button('Days, weeks and months').click();
     assert.equal(await screen.page.getByRole('group', { name: /^Schedule / }).count(), 3);
-    assert.equal(await focused(), 'preset-gfs');
+    assert.equal(await screen.page.locator(':focus').innerText(), 'Days, weeks and months');
     assert.match(await screen.page.getByRole('status').innerText(), /fields are filled/);
     await screen.page.getByText('An agent or this editor must run the schedules.').waitFor();
   });
@@ -167,12 +179,11 @@ describe('The page of a cluster’s policy in a browser', function () {
 
   it('shows the review with what goes, saves the plan that was shown, and goes back', async () => {
     const item = { severity: 'warning', code: 'policy.goes', title: '13 backups go' } as const;
-    const edited = shownPolicy().own ?? {};
-    await show(shownPolicy({ review: { edited, items: [item], goes: 13, number: 4 } }));
+    await show(shownPolicy({ review: { kind: 'cluster', items: [item], asks: true, number: 4 } }));
     assert.equal(await focused(), 'review-title');
     await screen.page.getByText('13 backups go').waitFor();
     await button('Save…').click();
-    assert.deepEqual(await last(), { type: 'save', number: 4 });
+    assert.deepEqual(await last(), { type: 'save', on: '4' });
     await button('Back').click();
     assert.deepEqual(await last(), { type: 'back' });
   });
@@ -180,7 +191,7 @@ describe('The page of a cluster’s policy in a browser', function () {
   it('opens the configuration at what is edited there', async () => {
     await show();
     await button('Open encryption in the configuration').click();
-    assert.deepEqual(await last(), { type: 'open', place: 'encryption' });
+    assert.deepEqual(await last(), { type: 'open', on: 'encryption' });
     await button('Run Schedules in This Editor…').click();
     assert.deepEqual(await last(), { type: 'setting' });
   });

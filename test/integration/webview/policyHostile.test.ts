@@ -18,7 +18,6 @@ describe('What others wrote, on the page of a cluster’s policy', function () {
 
   const hacked = () => screen.page.evaluate(() => 'hacked' in window);
   const show = async () => {
-    const hook = { text: HOSTILE, saidBy: 'cluster' } as const;
     const backups = backupsEvery(1, 24).map((one) => ({ ...one, label: HOSTILE }));
     const shown = shownPolicy({
       cluster: HOSTILE,
@@ -32,9 +31,10 @@ describe('What others wrote, on the page of a cluster’s policy', function () {
         ],
         mode: HOSTILE,
       },
-      vault: { text: HOSTILE, saidBy: 'file' },
-      encryption: { text: HOSTILE, saidBy: 'file' },
-      hooks: { before: [hook], after: [hook], notices: [hook] },
+      fileSettings: (shownPolicy().fileSettings ?? []).map((one) => ({
+        ...one,
+        values: [HOSTILE],
+      })),
       problem: { message: HOSTILE, next: HOSTILE, code: HOSTILE, cancelled: false },
       backups,
     });
@@ -55,7 +55,7 @@ describe('What others wrote, on the page of a cluster’s policy', function () {
   it('can’t turn a path, a label or a command round unseen', async () => {
     await show();
     const texts = await screen.page
-      .locator('header code, [aria-labelledby="around-title"] .value')
+      .locator('header p, #file-settings [data-title="Value"]')
       .allInnerTexts();
     assert.equal(texts.length, 6);
     for (const text of texts) assert.ok(text.includes(SEEN), text);
@@ -67,7 +67,7 @@ describe('What others wrote, on the page of a cluster’s policy', function () {
     await screen.reply({ type: 'policy', shown: shownPolicy({ own, backups }) });
     const going = screen.page.getByRole('table', { name: 'Backups deleted at the next prune' });
     await going.waitFor();
-    const [label] = await going.locator('.second').allInnerTexts();
+    const [label] = await going.locator('.lines li').allInnerTexts();
     assert.equal(label, SEEN);
     assert.equal(await screen.page.locator('img').count(), 0);
   });

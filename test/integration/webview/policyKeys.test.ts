@@ -54,8 +54,11 @@ describe('The page of a cluster’s policy with the keyboard alone', function ()
       await press('Tab');
       const at = await screen.page.evaluate(() => {
         const one = document.activeElement as HTMLElement;
-        // The slider's thumb shows it, whose style can't be asked for.
-        const isSeen = one.matches('.slider') || getComputedStyle(one).outlineStyle !== 'none';
+        // A filter shows it with its frame.
+        const frame = one.closest('.search');
+        const isSeen = frame
+          ? getComputedStyle(frame).borderColor === 'rgb(0, 0, 255)'
+          : getComputedStyle(one).outlineStyle !== 'none';
         return { stop: one.dataset['stop'], isSeen, isBody: one === document.body };
       });
       if (at.isBody || stops.includes(at.stop ?? '')) break;
@@ -69,7 +72,14 @@ describe('The page of a cluster’s policy with the keyboard alone', function ()
       stops.map((stop) => controls[Number(stop)]),
       controls,
     );
-    const wanted = ['open-policy', 'refresh', 'add-schedule', 'date', 'open-vault', 'open-notices'];
+    const wanted = [
+      'open-policy',
+      'refresh',
+      'add-schedule',
+      'date',
+      'Open vault in the configuration',
+      'Open notifications in the configuration',
+    ];
     assert.deepEqual(
       controls.filter((one) => wanted.includes(one)),
       wanted,

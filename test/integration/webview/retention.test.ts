@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import type { Locator } from 'playwright-core';
-import type { RetentionRequest, ShownRetention } from '../../../src/app/messages/retentionMessages';
+import type { PolicyRequest, ShownPolicy } from '../../../src/app/messages/policyMessages';
 import { retentionPlan, retentionSettings, shownRetention } from '../../support/retentionSettings';
 import { ScreenPage } from '../../support/screenPage';
 
 describe('The page of a platform’s retention in a browser', function () {
   this.timeout(180_000);
-  let screen: ScreenPage<RetentionRequest>;
+  let screen: ScreenPage<PolicyRequest>;
 
-  beforeEach(async () => (screen = await ScreenPage.open('retention')));
+  beforeEach(async () => (screen = await ScreenPage.open('policy')));
   afterEach(async () => {
     const { complaints } = screen;
     await screen.close();
@@ -16,8 +16,8 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.deepEqual(complaints, []);
   });
 
-  const show = async (changes: Partial<ShownRetention> = {}) => {
-    await screen.reply({ type: 'retention', shown: shownRetention(changes) });
+  const show = async (changes: Partial<ShownPolicy> = {}) => {
+    await screen.reply({ type: 'policy', shown: shownRetention(changes) });
     await drawing().first().waitFor();
   };
   const drawing = () => screen.page.getByRole('img', { name: /which backups there are/ });
@@ -94,7 +94,7 @@ describe('The page of a platform’s retention in a browser', function () {
     // The same is to be read on the page, and the line of the drawing stands there.
     assert.ok((await screen.page.locator('#at').innerText()).includes(`${count} backups`));
     const line = drawing().locator('line.date');
-    assert.equal(await line.getAttribute('x1'), await drawing().getAttribute('width'));
+    assert.equal(await line.getAttribute('x1'), '100%');
   });
 
   it('moves the date with the pointer in the drawing', async () => {
@@ -138,10 +138,13 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.ok(await review.isDisabled());
     await screen.page.getByText('Nothing has been changed.').waitFor();
     await kept(1).fill('0');
-    const problem = screen.page.locator('#problem-kept-0');
+    const problem = screen.page.locator('#schedule-0 .problem').last();
     assert.match(await problem.innerText(), /whole number, at least 1/);
     assert.equal(await kept(1).getAttribute('aria-invalid'), 'true');
-    assert.match((await kept(1).getAttribute('aria-describedby')) ?? '', /problem-kept-0/);
+    assert.equal(
+      (await kept(1).getAttribute('aria-describedby'))?.split(' ')[0],
+      await problem.getAttribute('id'),
+    );
     await screen.page.getByText('One field is not valid.').waitFor();
     assert.ok(await review.isDisabled());
     // The fields stay in their places, and what is typed stays.
@@ -159,11 +162,14 @@ describe('The page of a platform’s retention in a browser', function () {
     await show();
     await screen.page.getByLabel('In total: keep at most').fill('1');
     assert.match(
-      await screen.page.locator('#problem-manual').innerText(),
+      await screen.page.locator('label:has([data-key=manualCount]) + .problem').innerText(),
       /manual backups \(2\) is higher than the maximum/,
     );
     await screen.page.getByLabel('In total: keep at most').fill('5');
-    assert.equal(await screen.page.locator('#problem-manual').innerText(), '');
+    assert.equal(
+      await screen.page.locator('label:has([data-key=manualCount]) + .problem').innerText(),
+      '',
+    );
     await screen.page.getByText(/add up to 19, but the maximum is 5/).waitFor();
   });
 
@@ -203,21 +209,19 @@ describe('The page of a platform’s retention in a browser', function () {
     await button('Remove schedule 4').focus();
     await screen.page.keyboard.press('Enter');
     assert.equal(await screen.page.getByRole('group', { name: /^Schedule / }).count(), 3);
-    assert.equal(await focused(), 'remove-2');
+    assert.equal(await screen.page.locator(':focus').getAttribute('title'), 'Remove schedule 3');
     await screen.page.keyboard.press('Enter');
     await button('Review the Change…').click();
     assert.deepEqual(await last(), {
       type: 'review',
-      change: {
-        kind: 'production',
-        policy: {
-          schedules: [
-            { interval: '1d', count: 7 },
-            { interval: '1w', count: 4 },
-          ],
-          manualCount: 2,
-          maxBackups: 40,
-        },
+      kind: 'production',
+      edited: {
+        schedules: [
+          { interval: '1d', count: 7 },
+          { interval: '1w', count: 4 },
+        ],
+        manualCount: 2,
+        maxBackups: 40,
       },
     });
   });
@@ -240,8 +244,8 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.equal(await kept(1).inputValue(), '3');
     assert.equal(await screen.page.getByText('Default policy of the platform').count(), 0);
 
-    const again = await ScreenPage.open('retention', { kept: await screen.kept() });
-    await again.reply({ type: 'retention', shown: shownRetention() });
+    const again = await ScreenPage.open('policy', { kept: await screen.kept() });
+    await again.reply({ type: 'policy', shown: shownRetention() });
     await again.page.getByRole('tab', { name: 'Production · edited' }).waitFor();
     await again.close();
   });
@@ -268,17 +272,17 @@ describe('The page of a platform’s retention in a browser', function () {
     const plan = retentionPlan({ items: [...items] });
     await show();
     await kept(1).fill('3');
-    await show({ review: { plan, number: 4 } });
+    await show({ review: { ...plan, kind: 'production', asks: true, number: 4 } });
     assert.equal(await focused(), 'review-title');
     assert.equal(await screen.page.locator('pre').innerText(), plan.request);
-    assert.deepEqual(await screen.page.locator('#review .item strong').allInnerTexts(), [
-      'Two backups go',
-      'All of it is sent',
+    assert.deepEqual(await screen.page.locator('#review .item h3').allInnerTexts(), [
+      'Warning Two backups go',
+      'Note All of it is sent',
     ]);
     await button('Show Difference').click();
     assert.deepEqual(await last(), { type: 'diff' });
     await button('Send…').click();
-    assert.deepEqual(await last(), { type: 'send', number: 4 });
+    assert.deepEqual(await last(), { type: 'save', on: '4' });
     await button('Back').click();
     assert.deepEqual(await last(), { type: 'back' });
     await show();
@@ -288,7 +292,9 @@ describe('The page of a platform’s retention in a browser', function () {
 
   it('sends nothing that something stands in the way of', async () => {
     const blocker = { severity: 'blocker', code: 'upsun.no', title: 'It can’t be' } as const;
-    await show({ review: { plan: retentionPlan({ items: [blocker] }), number: 1 } });
+    await show({
+      review: { ...retentionPlan({ items: [blocker] }), kind: 'production', asks: true, number: 1 },
+    });
     assert.ok(await button('Send…').isDisabled());
     await screen.page.getByText('The change can’t be sent:').waitFor();
     assert.ok(await button('Back').isEnabled());
@@ -321,7 +327,7 @@ describe('The page of a platform’s retention in a browser', function () {
     const [first] = settings.kinds[0]?.policy.schedules ?? [];
     assert.ok(first);
     first.count = 3;
-    await show({ settings, sent: 'production' });
+    await show({ settings, saved: 'production' });
     await screen.page.getByRole('heading', { name: 'Changed: Production' }).waitFor();
     assert.equal(await screen.page.getByText('edited').filter({ visible: true }).count(), 0);
     assert.ok(await button('Review the Change…').isDisabled());
@@ -329,7 +335,7 @@ describe('The page of a platform’s retention in a browser', function () {
 
   it('can be stopped while it asks, and says what failed with a code and what to do', async () => {
     await screen.reply({
-      type: 'retention',
+      type: 'policy',
       shown: { cluster: 'shop', system: 'Upsun', busy: 'reading' },
     });
     await button('Cancel').click();
@@ -340,9 +346,12 @@ describe('The page of a platform’s retention in a browser', function () {
       code: 'upsun.denied',
       cancelled: false,
     };
-    await screen.reply({ type: 'retention', shown: { cluster: 'shop', system: 'Upsun', problem } });
+    await screen.reply({ type: 'policy', shown: { cluster: 'shop', system: 'Upsun', problem } });
     await screen.page.getByRole('heading', { name: 'It is denied.' }).waitFor();
-    await screen.page.locator('main').getByText('Be an admin. [upsun.denied]').waitFor();
+    await screen.page
+      .locator('main')
+      .getByText(/Be an admin\.\s*upsun\.denied/)
+      .waitFor();
     await button('Refresh').click();
     assert.deepEqual(await last(), { type: 'refresh' });
   });

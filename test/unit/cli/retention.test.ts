@@ -67,10 +67,7 @@ describe('retention on the command line', () => {
     const { out, code, err } = await run(['retention', 'show', 'prod'], world());
     assert.equal(code, 0, err);
     assert.match(out, /^KIND +AUTOMATED +MANUAL +MAXIMUM +EXISTING +POLICY$/m);
-    assert.match(
-      out,
-      /^production +unknown +unknown +unknown +2 automated, 1 manual +the platform's default$/m,
-    );
+    assert.match(out, /^production +unknown +unknown +unknown +2 automated, 1 manual +default$/m);
     assert.match(out, /^staging +none +2 +5 +unknown +own$/m);
     const json = await run(['retention', 'show', 'prod', '--json'], world());
     assert.deepEqual(JSON.parse(json.out), { cluster: 'prod', ...settings });
@@ -88,10 +85,7 @@ describe('retention on the command line', () => {
     const argv = ['retention', 'preview', 'prod', '--schedule', '1d=7', '--schedule', '1M=12'];
     const outcome = await run([...argv, '--manual-count', '2'], world());
     assert.equal(outcome.code, 0, outcome.err);
-    assert.match(
-      outcome.out,
-      /^Production: every day, the newest 7; every month, the newest 12; manual, the newest 2$/m,
-    );
+    assert.match(outcome.out, /^Production: Every day × 7, every month × 12; 2 made by hand\.$/m);
     // Seven days, the months before, and the one made by hand.
     assert.match(outcome.out, /^2026-11-30 +8 +1 +2026-11-20 +manual 1, 1d 7, 1M 1$/m);
     assert.match(outcome.out, /^2027-02-28 +11 +1 +2026-11-20 +manual 1, 1M 4, 1d 7$/m);
@@ -109,9 +103,9 @@ describe('retention on the command line', () => {
     const { out, code, err } = await run(argv, world());
     assert.equal(code, 0, err);
     assert.match(out, /^At the end of 2026-11-22: 3 backups$/m);
-    assert.match(out, /^2026-11-22 03:00:00Z +future +1d$/m);
-    assert.match(out, /^2026-11-21 03:00:00Z +bk3 +1d$/m);
-    assert.match(out, /^2026-11-20 09:00:00Z +bk2 +manual$/m);
+    assert.match(out, /^2026-11-22 03:00:00Z +future +every day$/m);
+    assert.match(out, /^2026-11-21 03:00:00Z +bk3 +every day$/m);
+    assert.match(out, /^2026-11-20 09:00:00Z +bk2 +made by hand$/m);
     const json = await run([...argv, '--json'], world());
     const { previews, kind } = JSON.parse(json.out) as {
       kind: string;

@@ -132,12 +132,12 @@ describe('A policy in the text of a configuration', () => {
   });
 
   it('is found in the text, or what comes closest', () => {
-    const at = (field: string, saidBy: 'cluster' | 'file' | 'nobody', cluster = 'prod') =>
-      TEXT.slice(offsetOf(TEXT, cluster, field, saidBy)).split('\n')[0];
-    assert.match(at('policy', 'cluster') ?? '', /^"policy": \{/);
-    assert.match(at('encryption', 'cluster') ?? '', /^"encryption"/);
-    assert.equal(at('vault', 'file'), '"vault": "./vault",');
-    assert.match(at('policy', 'nobody', 'test') ?? '', /^"test": /);
-    assert.equal(offsetOf('', 'x', 'policy', 'cluster'), 0);
+    const at = (field: string, cluster = 'prod') =>
+      TEXT.slice(offsetOf(TEXT, cluster, field)).split('\n')[0];
+    assert.match(at('policy') ?? '', /^"policy": \{/);
+    assert.match(at('encryption') ?? '', /^"encryption"/);
+    assert.equal(at('vault'), '"vault": "./vault",');
+    assert.match(at('policy.after', 'test') ?? '', /^"test": /);
+    assert.equal(offsetOf('', 'x', 'policy'), 0);
   });
 });

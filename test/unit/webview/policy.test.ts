@@ -1,33 +1,34 @@
 import assert from 'node:assert/strict';
-import { draftOf, editedOf, isUnchanged, problemsOf } from '../../../src/webview/policy/draft';
-import type { Draft } from '../../../src/webview/policy/draft';
-import { sourceText } from '../../../src/webview/policy/fields';
-import { presentOf } from '../../../src/webview/policy/now';
+import { formSheet } from '../../../src/sheets/policy';
+import { outlookOf, prunedTable } from '../../../src/sheets/policyOutlook';
 import {
-  copiesTexts,
-  guessText,
-  outlook,
-  spansFor,
-  storageOf,
-} from '../../../src/webview/policy/outlook';
-import { PRESETS, withPreset } from '../../../src/webview/policy/presets';
-import { activity } from '../../../src/webview/policy/words';
+  PRESETS,
+  check,
+  draftOf,
+  isUnchanged,
+  sourceText,
+  withPreset,
+} from '../../../src/webview/policy/draft';
+import type { Draft, Subject } from '../../../src/webview/policy/draft';
+import { spansFor } from '../../../src/webview/policy/timeline';
 import { POLICY_READ_AT, backupsEvery, shownPolicy } from '../../support/policyPage';
 
 const shown = shownPolicy();
 const { own, inherited } = shown;
+const bare: Subject = { id: 'cluster', whose: 'vault' };
+const subject = { ...bare, own, inherited };
 const from = new Date(POLICY_READ_AT);
 const changed = (change: (draft: Draft) => void): Draft => {
-  const draft = draftOf(own);
+  const draft = draftOf(subject);
   change(draft);
   return draft;
 };
 
 describe('the fields of a cluster’s policy', () => {
   it('say what the cluster says itself, and are it again', () => {
-    assert.ok(isUnchanged(draftOf(own), own));
-    assert.deepEqual(editedOf(draftOf(own), inherited), own);
-    assert.deepEqual(editedOf(draftOf(undefined), undefined), {});
+    assert.ok(isUnchanged(draftOf(subject), subject));
+    assert.deepEqual(check(draftOf(subject), subject).edited, own);
+    assert.deepEqual(check(draftOf(bare), bare).edited, {});
   });
 
   it('are wrong with the reason, each beside its own field', () => {
@@ -44,23 +45,21 @@ describe('the fields of a cluster’s policy', () => {
       [(d) => (d.lines.manualCount = '61'), 'manualCount', /\(60\)/],
     ];
     for (const [change, key, words] of cases) {
-      const problems = problemsOf(changed(change), inherited);
+      const problems = check(changed(change), subject).problems;
       assert.deepEqual(Object.keys(problems), [key], words.source);
       assert.match(problems[key] ?? '', words);
-      assert.equal(editedOf(changed(change), inherited), undefined);
+      assert.equal(check(changed(change), subject).edited, undefined);
     }
   });
 
   it('may be of minutes and seconds: it is a vault’s', () => {
-    const draft = changed((d) =>
-      d.rows?.splice(0, 1, { key: 0, every: '30', unit: 's', kept: '5' }),
-    );
-    assert.deepEqual(editedOf(draft, inherited)?.schedules?.[0], { interval: '30s', count: 5 });
+    const draft = changed((d) => d.rows?.splice(0, 1, { every: '30', unit: 's', kept: '5' }));
+    assert.deepEqual(check(draft, subject).edited?.schedules?.[0], { interval: '30s', count: 5 });
   });
 
   it('tell whose word counts', () => {
     const text = (line: Parameters<typeof sourceText>[0]) =>
-      sourceText(line, draftOf(own), inherited, shown.modes);
+      sourceText(line, draftOf(subject), shown);
     assert.equal(text('manualCount'), 'Set for this cluster');
     assert.equal(text('maxBackups'), 'From the file: 60');
     assert.equal(text('retries'), 'Default: 5 times');
@@ -69,23 +68,28 @@ describe('the fields of a cluster’s policy', () => {
 
   it('are filled by presets that are right, with checks where nobody said how often', () => {
     for (const preset of PRESETS) {
-      const edited = editedOf(withPreset(draftOf(undefined), preset, false), undefined);
-      assert.deepEqual(edited, { schedules: preset.schedules, verify: { every: '30d' } });
+      const edited = check(withPreset(draftOf(bare), preset.rows, bare), bare).edited;
+      const schedules = preset.rows.map((row) => ({
+        interval: `1${row.unit}`,
+        count: Number(row.kept),
+      }));
+      assert.deepEqual(edited, { schedules, verify: { every: '30d' } });
     }
   });
 });
 
 describe('what comes of a cluster’s policy', () => {
-  const stretch = { from, until: new Date('2027-05-03T10:00:00Z') };
+  const stretch = { name: 'year', until: new Date('2027-05-03T10:00:00Z') };
 
   it('names what goes at once, and what goes only by the change', () => {
     const edited = { ...inherited, ...own, schedules: [{ interval: '1h', count: 10 }] };
     const now = { ...inherited, ...own };
-    assert.deepEqual(presentOf(shown, now, undefined, from).going, []);
-    const { going, next } = presentOf(shown, now, edited, from);
-    assert.equal(going.length, 14);
-    assert.ok(going.every(({ why, already }) => /limit of 10 for 1h/.test(why) && !already));
-    assert.equal(next?.toISOString(), POLICY_READ_AT);
+    const [before, after] = [outlookOf(shown, now, from), outlookOf(shown, edited, from)];
+    assert.deepEqual(prunedTable(shown, before).rows, []);
+    const { rows } = prunedTable(shown, before, after);
+    assert.equal(rows.length, 14);
+    for (const row of rows) assert.match(JSON.stringify(row), /limit of 10 for 1h.*because of the/);
+    assert.equal(after.next, from.getTime());
   });
 
   it('is told by a guard that nothing goes now', () => {
@@ -93,31 +97,35 @@ describe('what comes of a cluster’s policy', () => {
     assert.ok(newest);
     const backups = [{ ...newest, check: 'none' as const }, ...others];
     const policy = { schedules: [{ interval: '1h', count: 5 }] };
-    const { stop, going } = presentOf({ ...shown, backups }, policy, undefined, from);
+    const { stopped: stop, ids } = outlookOf({ ...shown, backups }, policy, from).pruned;
     assert.ok(stop && stop.next !== '');
-    assert.equal(going.length, 25);
+    assert.equal(ids.size, 25);
   });
 
   it('tells the storage now and at its highest, and what that is guessed from', () => {
     const policy = { schedules: [{ interval: '1d', count: 10 }] };
     const backups = backupsEvery(24, 2, 1_000_000);
-    const figures = storageOf(outlook({ backups, key: 'k' }, policy, stretch), stretch);
-    assert.equal(figures.size.count, 2);
+    const figures = outlookOf({ ...shown, backups }, policy, from, stretch).storage;
+    assert.ok(figures);
     // Nine more of 1,005,000 beside the newer of the two.
-    assert.ok(figures.highest.bytes > 10_000_000 && figures.highest.bytes < 10_200_000);
-    assert.ok(figures.now < figures.highest.bytes);
-    assert.match(guessText(figures.size), /the last 2 scheduled backups/);
-    const none = storageOf(outlook({ backups: [], key: 'k' }, policy, stretch), stretch);
-    assert.match(guessText(none.size), /can’t be estimated before the first backup/);
+    assert.ok(figures.highest > 10_000_000 && figures.highest < 10_200_000);
+    assert.ok(figures.now < figures.highest);
+    assert.match(JSON.stringify(figures.facts), /the last 2 scheduled backups/);
+    const none = outlookOf({ ...shown, backups: [] }, policy, from, stretch).storage;
+    assert.match(JSON.stringify(none?.facts), /can’t be estimated before the first backup/);
   });
 
   it('tells of copies what will lie at each place', () => {
     const policy = { schedules: [{ interval: '1d', count: 10 }] };
     const copies = [{ to: 's3://box?region=eu' }, { to: '/usb', keep: { manualCount: 1 } }];
-    const texts = copiesTexts({ ...shown, copies }, policy, stretch, 'year');
+    const copiesTexts = (of: typeof shown) =>
+      outlookOf(of, policy, from, stretch)
+        .storage?.facts.slice(1)
+        .map(([, text]) => String(text)) ?? [];
+    const texts = copiesTexts({ ...shown, copies });
     assert.match(texts[0] ?? '', /^s3:\/\/box: \d+ copies now/);
     assert.match(texts[1] ?? '', /^\/usb: .*own “keep”/);
-    assert.deepEqual(copiesTexts(shown, policy, stretch, 'year'), []);
+    assert.deepEqual(copiesTexts(shown), []);
   });
 
   it('is drawn only as far as it can be', () => {
@@ -129,8 +137,11 @@ describe('what comes of a cluster’s policy', () => {
 
   it('tells what came of a change', () => {
     const problem = { message: 'No.', next: 'Do.', code: 'core.planChanged', cancelled: false };
-    assert.equal(activity(shown), undefined);
-    assert.match(activity({ ...shown, problem, overtaken: true })?.text ?? '', /Nothing was saved/);
-    assert.equal(activity({ ...shown, saved: true })?.title, 'Saved');
+    assert.equal(formSheet(shown).verdict, undefined);
+    assert.match(
+      formSheet({ ...shown, problem, overtaken: true }).verdict?.text ?? '',
+      /Nothing was saved/,
+    );
+    assert.equal(formSheet({ ...shown, saved: 'cluster' }).verdict?.title, 'Saved');
   });
 });

@@ -1,26 +1,18 @@
 import assert from 'node:assert/strict';
 import { forecast } from '../../../src/core/retention/forecast';
 import type { RetentionPolicy } from '../../../src/core/retention/settings';
-import { dateRows } from '../../../src/webview/shared/forecast/dateTable';
+import { formSheet } from '../../../src/sheets/policy';
+import { backupsTable, policyText, summary } from '../../../src/sheets/retention';
+import { check, draftOf, isUnchanged, withRow } from '../../../src/webview/policy/draft';
+import type { Draft, Row, Subject } from '../../../src/webview/policy/draft';
 import {
-  draftOf,
-  isUnchanged,
-  policyOf,
-  problemsOf,
-  warningsOf,
-} from '../../../src/webview/retention/draft';
-import { keysOf, withRow } from '../../../src/webview/shared/draftRows';
-import type { Draft } from '../../../src/webview/retention/draft';
-import { SPANS, lanesOf, stretchOf, ticksOf } from '../../../src/webview/shared/forecast/timeline';
-import type { Span } from '../../../src/webview/shared/forecast/timeline';
-import { activity } from '../../../src/webview/retention/words';
-import {
-  dateText,
-  drawingText,
-  laneTitle,
-  policyText,
-  summary,
-} from '../../../src/webview/shared/forecast/words';
+  SPANS,
+  chartText,
+  lanesOf,
+  stretchOf,
+  ticksOf,
+} from '../../../src/webview/policy/timeline';
+import type { Span } from '../../../src/webview/policy/timeline';
 import { shownRetention } from '../../support/retentionSettings';
 
 const DAY = 86_400_000;
@@ -32,89 +24,96 @@ const policy: RetentionPolicy = {
   manualCount: 2,
   maxBackups: 20,
 };
+const kind = (own: RetentionPolicy): Subject => ({ id: 'production', whose: 'platform', own });
 const from = new Date('2026-05-03T10:00:00Z');
 const span = (id: Span['id']): Span => SPANS.find((one) => one.id === id) as Span;
 const year = stretchOf(from, span('year'));
 
 describe('the fields of a retention policy', () => {
   const changed = (change: (draft: Draft) => void): Draft => {
-    const draft = draftOf(policy);
+    const draft = draftOf(kind(policy));
     change(draft);
     return draft;
   };
-  const problems = (change: (draft: Draft) => void) => problemsOf(changed(change), policy);
+  const problems = (change: (draft: Draft) => void) =>
+    check(changed(change), kind(policy)).problems;
 
   it('say what holds, and are a policy again', () => {
-    const draft = draftOf(policy);
+    const draft = draftOf(kind(policy));
     assert.deepEqual(
-      draft.rows.map(({ every, unit, kept }) => [every, unit, kept]),
+      draft.rows?.map(({ every, unit, kept }) => [every, unit, kept]),
       [
         ['1', 'd', '7'],
         ['1', 'M', '3'],
       ],
     );
-    assert.deepEqual(policyOf(draft, policy), policy);
-    assert.ok(isUnchanged(draft, policy));
-    assert.deepEqual(problemsOf(draft, policy), {});
+    assert.deepEqual(check(draft, kind(policy)).edited, policy);
+    assert.ok(isUnchanged(draft, kind(policy)));
+    assert.deepEqual(check(draft, kind(policy)).problems, {});
   });
 
   it('are told apart from what holds, and are the same again when it is typed back', () => {
-    const draft = changed((d) => (d.max = '21'));
-    assert.ok(!isUnchanged(draft, policy));
-    draft.max = '20';
-    assert.ok(isUnchanged(draft, policy));
+    const draft = changed((d) => (d.lines.maxBackups = '21'));
+    assert.ok(!isUnchanged(draft, kind(policy)));
+    draft.lines.maxBackups = '20';
+    assert.ok(isUnchanged(draft, kind(policy)));
   });
 
   it('are wrong with the reason in words, each beside its own field', () => {
-    const row = (index: number, change: Partial<Draft['rows'][number]>) => (d: Draft) =>
-      Object.assign(d.rows[index] ?? {}, change);
+    const row = (index: number, change: Partial<Row>) => (d: Draft) =>
+      Object.assign(d.rows?.[index] ?? {}, change);
     const cases: [(draft: Draft) => void, string, RegExp][] = [
-      [row(0, { every: '' }), 'every-0', /Enter a number/],
-      [row(0, { every: 'x' }), 'every-0', /digits only/],
-      [row(0, { every: '0' }), 'every-0', /at least 1/],
-      [row(1, { unit: 'd' }), 'every-1', /1d is used twice/],
-      [row(1, { kept: '0' }), 'kept-1', /whole number, at least 1/],
-      [row(1, { kept: '-1' }), 'kept-1', /whole number/],
-      [row(1, { kept: '1.5' }), 'kept-1', /whole number/],
-      [(d) => (d.manual = ''), 'manual', /Enter a number/],
-      [(d) => (d.max = '0'), 'max', /at least 1/],
-      [(d) => (d.max = '1'), 'manual', /\(2\).*\(1\)/],
+      [row(0, { every: '' }), 'schedules.0.interval', /Enter a number/],
+      [row(0, { every: 'x' }), 'schedules.0.interval', /digits only/],
+      [row(0, { every: '0' }), 'schedules.0.interval', /at least 1/],
+      [row(1, { unit: 'd' }), 'schedules.1.interval', /1d is used twice/],
+      [row(1, { kept: '0' }), 'schedules.1.count', /whole number, at least 1/],
+      [row(1, { kept: '-1' }), 'schedules.1.count', /whole number/],
+      [row(1, { kept: '1.5' }), 'schedules.1.count', /whole number/],
+      [(d) => (d.lines.manualCount = ''), 'manualCount', /Enter a number/],
+      [(d) => (d.lines.maxBackups = '0'), 'maxBackups', /at least 1/],
+      [(d) => (d.lines.maxBackups = '1'), 'manualCount', /\(2\).*\(1\)/],
     ];
     for (const [change, key, words] of cases) {
       const found = problems(change);
       assert.deepEqual(Object.keys(found), [key], words.source);
       assert.match(found[key] ?? '', words);
-      assert.equal(policyOf(changed(change), policy), undefined);
+      assert.equal(check(changed(change), kind(policy)).edited, undefined);
     }
   });
 
   it('may be empty where the platform said nothing', () => {
     const bare = { schedules: [] };
-    assert.deepEqual(problemsOf(draftOf(bare), bare), {});
-    assert.deepEqual(policyOf(draftOf(bare), bare), bare);
+    assert.deepEqual(check(draftOf(kind(bare)), kind(bare)).problems, {});
+    assert.deepEqual(check(draftOf(kind(bare)), kind(bare)).edited, bare);
   });
 
   it('keep an interval that is none of ours, and say so', () => {
     const odd = { schedules: [{ interval: '90m', count: 1 }] };
-    const draft = draftOf(odd);
-    assert.match(problemsOf(draft, odd)['every-0'] ?? '', /“90m” is not a valid interval/);
-    assert.ok(isUnchanged(draft, odd));
+    const draft = draftOf(kind(odd));
+    assert.match(
+      check(draft, kind(odd)).problems['schedules.0.interval'] ?? '',
+      /“90m” is not a valid interval/,
+    );
+    assert.ok(isUnchanged(draft, kind(odd)));
   });
 
-  it('add a schedule that is not there yet, with a key of its own', () => {
-    const draft = { ...draftOf(policy), rows: withRow(withRow(draftOf(policy).rows)) };
+  it('add a schedule that is not there yet', () => {
+    const draft = {
+      ...draftOf(kind(policy)),
+      rows: withRow(withRow(draftOf(kind(policy)).rows ?? [])),
+    };
     assert.deepEqual(
       draft.rows.map((r) => `${r.every}${r.unit}`),
       ['1d', '1M', '1w', '1h'],
     );
-    assert.equal(new Set(draft.rows.map((r) => keysOf(r).every)).size, 4);
-    assert.deepEqual(problemsOf(draft, policy), {});
+    assert.deepEqual(check(draft, kind(policy)).problems, {});
   });
 
   it('warn of what is possible and hardly meant', () => {
-    assert.deepEqual(warningsOf(draftOf(policy), policy), []);
-    const tight = changed((d) => (d.max = '4'));
-    assert.match(warningsOf(tight, policy).join(), /add up to 12.* is 4/);
+    assert.deepEqual(check(draftOf(kind(policy)), kind(policy)).warnings, []);
+    const tight = changed((d) => (d.lines.maxBackups = '4'));
+    assert.match(check(tight, kind(policy)).warnings.join(), /add up to 12.* is 4/);
   });
 });
 
@@ -179,11 +178,11 @@ describe('the time line of a retention policy', () => {
   });
 
   it('is told in words for whom it can’t be seen', () => {
-    const text = drawingText('Current policy', lanes, policy, year);
+    const text = chartText('Current policy', lanes, year);
     assert.match(text, /^Current policy: which backups there are from .*2026.* to .*2027/);
     assert.match(text, /Every day, the newest 7 kept: 353 backups, at most \d+ at a time\./);
     assert.match(text, /By hand, the newest 2 kept: 1 backup, at most 1 at a time\./);
-    assert.match(drawingText('X', [], policy, year), /None\.$/);
+    assert.match(chartText('X', [], year), /None\.$/);
   });
 });
 
@@ -201,20 +200,18 @@ describe('a date on the time line', () => {
       /^3 backups, the oldest .* \(2 days old\), the newest .* \(less than a second old\)$/,
     );
     assert.equal(summary([], at), 'no backup');
-    assert.match(dateText(at, now, undefined), /2026.*: 3 backups/);
-    assert.match(dateText(at, now, there(one)), /: 3 backups.*; with the change: 1 backup, /);
+    assert.match(summary(there(one), at), /^1 backup, made on .*2026/);
   });
 
   it('lists what is there under either policy once, newest first', () => {
-    assert.deepEqual(
-      dateRows(there(three), there(one)).map(({ under }) => under),
-      ['both', 'now', 'now'],
-    );
-    assert.deepEqual(
-      dateRows(there(one), there(three)).map(({ under }) => under),
-      ['both', 'after', 'after'],
-    );
-    assert.ok(dateRows(there(three), undefined).every(({ under }) => under === 'both'));
+    const changes = (now: typeof one, after?: typeof one) =>
+      backupsTable('', there(now), at, { after: after && there(after) }).rows.map(
+        ({ cells: [, , , cell] }) => (typeof cell === 'object' ? cell.text : cell),
+      );
+    const [lost, added] = ['only without the change', 'only with the change'];
+    assert.deepEqual(changes(three, one), ['no change', lost, lost]);
+    assert.deepEqual(changes(one, three), ['no change', added, added]);
+    assert.deepEqual(changes(three), [undefined, undefined, undefined]);
   });
 });
 
@@ -225,19 +222,22 @@ describe('the words of the retention page', () => {
       'Every day × 7, every month × 3; 2 made by hand; 20 in total.',
     );
     assert.equal(policyText({ schedules: [] }), 'No automatic backups.');
-    assert.equal(laneTitle('1M', policy), 'Every month, the newest 3 kept');
-    assert.equal(laneTitle('none', policy), 'Automatic, kept by no schedule');
+    const old = [{ id: 'a', created: '2026-05-01T00:00:00Z', automated: true }];
+    const lanes = lanesOf(forecast({ schedules: [] }, old, from, year.until), policy, year);
+    assert.equal(lanes[1]?.title, 'Every month, the newest 3 kept');
+    assert.equal(lanes[2]?.title, 'Automatic, kept by no schedule');
   });
 
   it('tell what came of it, an overtaken change before what failed', () => {
+    const activity = (shown: Parameters<typeof formSheet>[0]) => formSheet(shown).verdict;
     const problem = { message: 'No.', next: 'Do.', code: 'core.planChanged', cancelled: false };
     assert.equal(activity(shownRetention()), undefined);
     assert.equal(activity(shownRetention({ problem }))?.title, 'No.');
     const overtaken = activity(shownRetention({ problem, overtaken: true }));
-    assert.match(overtaken?.text ?? '', /Nothing was sent.*core\.planChanged/);
-    const cancelled = activity(shownRetention({ problem: { ...problem, cancelled: true } }));
-    assert.deepEqual([cancelled?.tone, cancelled?.text], ['notice', 'No.']);
-    assert.equal(activity(shownRetention({ sent: 'staging' }))?.title, 'Changed: Staging');
-    assert.equal(activity(shownRetention({ busy: 'sending', problem }))?.icon, 'sync');
+    assert.match(JSON.stringify(overtaken), /Nothing was sent.*core\.planChanged/);
+    const cancelled = activity(shownRetention({ problem: { ...problem, code: 'core.cancelled' } }));
+    assert.deepEqual([cancelled?.tone, cancelled?.text], ['warning', 'No.']);
+    assert.equal(activity(shownRetention({ saved: 'staging' }))?.title, 'Changed: Staging');
+    assert.equal(activity(shownRetention({ busy: 'saving', problem }))?.icon, 'sync');
   });
 });

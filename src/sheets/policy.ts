@@ -1,0 +1,148 @@
+import type { FileSetting, ShownPolicy } from '../app/messages/policyMessages';
+import type { ClusterConfig } from '../core/config/parse';
+import type { Hook } from '../core/config/policy';
+import type { WrittenPolicy } from '../core/config/policyText';
+import { errorNotice } from '../core/sheet';
+import type { Notice, Sheet, Table } from '../core/sheet';
+import { pageText } from '../text/escape';
+import { counted } from '../text/figures';
+
+/** What surrounds the fields of a cluster's policy or a platform's retention. */
+export function formSheet(shown: ShownPolicy): Sheet {
+  const { cluster, system, file, busy, platform, settings, fileSettings } = shown;
+  const isPlatform = file === undefined;
+  return {
+    title: `${isPlatform ? 'Retention on the platform' : 'Policy'}: ${cluster}`,
+    subtitle: isPlatform
+      ? `${system} makes and deletes these backups according to the settings below.`
+      : `${system} · ${pageText(file)}`,
+    verdict: verdictOf(shown),
+    notices: [
+      shown.draft !== undefined && {
+        tone: 'warning',
+        icon: 'edit',
+        title: 'Not saved yet',
+        text: 'The changes that you made before closing this page are still here.',
+      },
+      typeof settings?.editable === 'string' && {
+        tone: 'warning',
+        icon: 'lock',
+        title: 'These settings are read-only',
+        text: settings.editable,
+      },
+      settings?.kinds.length === 0 && {
+        tone: 'info',
+        title: 'This project has no environments yet. Add one, then refresh.',
+      },
+      platform && {
+        tone: 'info',
+        icon: 'cloud',
+        title: `${system} stores the backups`,
+        text: platform.settings
+          ? 'The platform makes and deletes backups according to its own schedules, not this policy. Here you set notifications, and how backups are verified.'
+          : 'Here you set when backups are made, and how long scheduled backups are kept. All other backups stay on the platform.',
+        actions: [platform.settings && EDIT_RETENTION],
+      },
+    ],
+    actions: [
+      !isPlatform && { id: 'open', on: 'policy', title: 'Open Configuration', icon: 'go-to-file' },
+      { id: 'refresh', title: 'Refresh', icon: 'refresh', busy: busy !== undefined },
+      isPlatform && busy && busy !== 'asked' && CANCEL,
+    ],
+    tables: [fileSettings && fileSettingsTable(fileSettings)],
+  };
+}
+
+const EDIT_RETENTION = {
+  id: 'platform',
+  title: 'Edit Retention on the Platform…',
+  icon: 'calendar',
+};
+const CANCEL = { id: 'cancel', title: 'Cancel', icon: 'circle-slash' };
+
+const STEPS = {
+  reading: ['Loading from the platform', 'Reading the settings and the existing backups.'],
+  planning: ['Planning the change', 'Nothing is changed yet.'],
+  asked: ['Waiting for your answer in the editor', 'Nothing has been changed.'],
+  saving: ['The change is being sent', 'You can also follow or cancel it in the notification.'],
+} as const;
+
+function verdictOf(shown: ShownPolicy): Notice | undefined {
+  const { file, busy, problem, overtaken, saved, settings } = shown;
+  if (busy) {
+    const [title, text] = STEPS[busy];
+    if (busy === 'asked') return { tone: 'info', icon: 'question', title, text };
+    // A file is so fast that a banner would only flicker.
+    return file ? undefined : { tone: 'info', icon: 'sync', title, text };
+  }
+  if (overtaken) {
+    return {
+      tone: 'warning',
+      title: `${file ? 'The file was' : 'The settings were'} changed while you were editing`,
+      text: `Nothing was ${file ? 'saved' : 'sent'}. Your input is still here: check it against the new settings, then review the change again.`,
+      code: problem?.code,
+    };
+  }
+  if (problem) return errorNotice(problem);
+  if (saved === undefined) return undefined;
+  const kind = settings?.kinds.find(({ id }) => id === saved)?.title ?? saved;
+  const title = file ? 'Saved' : `Changed: ${kind}`;
+  return { tone: 'good', title, text: 'The new policy is in effect from now on.' };
+}
+
+const SET_IN = {
+  cluster: 'Set for this cluster',
+  file: 'Set for all clusters of the file',
+  nobody: 'Default',
+};
+
+function fileSettingsTable(settings: readonly FileSetting[]): Table {
+  return {
+    id: 'file-settings',
+    title: 'Settings in the configuration file',
+    noun: ['setting', 'settings'],
+    columns: [{ title: 'Setting' }, { title: 'Value' }, { title: 'Source' }],
+    rows: settings.map(({ field, title, values, setIn }) => {
+      const [text = 'None', ...lines] = values;
+      const tone = text === NOT_ENCRYPTED ? 'warning' : undefined;
+      const open = `Open ${title.toLowerCase()} in the configuration`;
+      return {
+        cells: [title, { text, lines, tone }, SET_IN[setIn]],
+        actions: [{ id: 'open', on: field, title: open, icon: 'go-to-file' }],
+      };
+    }),
+  };
+}
+
+/** The vault, the encryption and the hooks of a cluster, without their secrets. */
+export function fileSettingsOf(config: ClusterConfig, written: WrittenPolicy): FileSetting[] {
+  const { own, inherited, vault, encryption } = written;
+  const hooks = (name: 'before' | 'after' | 'notices', title: string): FileSetting => ({
+    field: `policy.${name}`,
+    title,
+    values: (own?.[name] ?? inherited?.[name] ?? []).map(hookText),
+    setIn: own?.[name] ? 'cluster' : inherited?.[name] ? 'file' : 'nobody',
+  });
+  return [
+    { field: 'vault', title: 'Vault', values: [config.vault], setIn: vault },
+    { field: 'encryption', title: 'Encryption', values: [keyText(config)], setIn: encryption },
+    hooks('before', 'Hooks before a backup'),
+    hooks('after', 'Hooks after a backup'),
+    hooks('notices', 'Notifications'),
+  ];
+}
+
+/** An address can be a secret, so only its host is shown. */
+function hookText(hook: Hook): string {
+  if ('command' in hook) return hook.command.join(' ');
+  if (typeof hook.webhook !== 'string') return 'An address stored as a secret';
+  return new URL(hook.webhook).origin;
+}
+
+const NOT_ENCRYPTED = 'Not encrypted: anyone who can read the vault can read the secrets in it';
+
+function keyText({ encryption }: ClusterConfig): string {
+  if (encryption === 'none') return NOT_ENCRYPTED;
+  if ('passphrase' in encryption) return 'With a passphrase (OpenPGP)';
+  return `With ${counted(encryption.publicKeys.length, 'OpenPGP key')}`;
+}

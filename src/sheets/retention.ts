@@ -1,0 +1,157 @@
+import type { ForecastBackup } from '../core/retention/course';
+import { heldAt, present } from '../core/retention/forecast';
+import { rhythmText } from '../core/retention/interval';
+import type { RetentionPolicy, RetentionSettings } from '../core/retention/settings';
+import { listed } from '../core/sheet';
+import type { Cell, Table } from '../core/sheet';
+import { counted, spanText } from '../text/figures';
+
+type Backups = readonly ForecastBackup[];
+
+export const capitalized = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
+
+let momentFormat: Intl.DateTimeFormat | undefined;
+
+/** A date and time in the user's time zone. */
+export function momentText(date: Date | number): string {
+  momentFormat ??= new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
+  return momentFormat.format(date);
+}
+
+/** A date in UTC. */
+export const dayText = (date: Date) => date.toISOString().slice(0, 10);
+
+const ageAt = (made: Date, at: Date) =>
+  `${spanText(Math.max(0, at.getTime() - made.getTime()) / 1000)} old`;
+
+/** `Every day × 7; 2 made by hand; 20 in total.` */
+export function policyText({ schedules, manualCount, maxBackups }: RetentionPolicy): string {
+  const rhythms = schedules.map(({ interval, count }) => `${rhythmText(interval)} × ${count}`);
+  const parts = listed([
+    rhythms.join(', ') || 'no automatic backups',
+    manualCount !== undefined && `${manualCount} made by hand`,
+    maxBackups !== undefined && `${maxBackups} in total`,
+  ]);
+  return `${capitalized(parts.join('; '))}.`;
+}
+
+/** A platform's policy and backups for each kind of environment. */
+export function settingsTable({ kinds }: RetentionSettings): Table {
+  const rows = kinds.map(({ id, policy, isDefault, existing }) => {
+    const schedules = policy.schedules.map(({ interval, count }) => `${interval}=${count}`);
+    const limits = [schedules.join(' ') || 'none', policy.manualCount, policy.maxBackups];
+    const automated = existing?.filter((backup) => backup.automated).length ?? 0;
+    const cells = [
+      id,
+      ...limits.map((limit) => (isDefault ? 'unknown' : (limit ?? '-'))),
+      existing ? `${automated} automated, ${existing.length - automated} manual` : 'unknown',
+      isDefault ? 'default' : 'own',
+    ];
+    return { cells };
+  });
+  const columns = titled('Kind', 'Automated', 'Manual', 'Maximum', 'Existing', 'Policy');
+  return { id: 'kinds', title: '', noun: ['kind', 'kinds'], columns, rows };
+}
+
+/** Columns with text. */
+export const titled = (...titles: (string | false | undefined)[]) =>
+  listed(titles).map((title) => ({ title }));
+
+/** How many backups there are, and how old they are. @param backups oldest first */
+export function summary(backups: Backups, at: Date): string {
+  const [oldest, newest] = [backups[0], backups.at(-1)];
+  const made = (one: ForecastBackup) => `made on ${momentText(one.made)} (${ageAt(one.made, at)})`;
+  if (!oldest || !newest) return 'no backup';
+  if (oldest === newest) return `1 backup, ${made(oldest)}`;
+  return `${counted(backups.length, 'backup')}, the oldest ${made(oldest)}, the newest ${made(newest)}`;
+}
+
+/** How many backups of a forecast exist on each date. A backup that two schedules keep counts for both. */
+export function datesTable(
+  title: string,
+  forecast: Backups,
+  dates: readonly Date[],
+  { compact = false } = {},
+): Table {
+  const dateText = compact ? dayText : momentText;
+  const rows = dates.map((at) => {
+    const backups = present(forecast, at);
+    const rules = backups.flatMap((backup) => heldAt(backup, at));
+    const count = (rule: string) => `${rule} ${rules.filter((one) => one === rule).length}`;
+    const oldest = backups[0]?.made;
+    const cells = [
+      { text: dateText(at), value: at.getTime() },
+      backups.length,
+      backups.filter(({ automated }) => !automated).length,
+      oldest
+        ? {
+            text: dateText(oldest),
+            value: oldest.getTime(),
+            lines: compact ? [] : [ageAt(oldest, at)],
+          }
+        : '-',
+      [...new Set(rules)].map(count).join(', ') || '-',
+    ];
+    return { cells };
+  });
+  const columns = titled('Date', 'Backups', 'Manual', 'Oldest', 'Kept by');
+  return { id: title.replaceAll(' ', '-'), title, noun: ['date', 'dates'], columns, rows };
+}
+
+/** What keeps a backup, other than a schedule. */
+const RULES: Readonly<Record<string, string>> = {
+  manual: 'made by hand',
+  pin: 'pinned',
+  scheduled: 'no limit set',
+  newestVerified: 'newest intact backup',
+  restored: 'last used for a restore',
+  damaged: 'set aside: damaged',
+  missing: 'set aside: its file is missing',
+  future: 'set aside: dated in the future',
+};
+
+/**
+ * The backups that exist at a time, newest first.
+ *
+ * @param options.after those that exist with a changed policy
+ * @param options.end of the forecast; adds details for which a terminal has no room
+ */
+export function backupsTable(
+  title: string,
+  now: Backups,
+  at: Date,
+  {
+    after,
+    end,
+    maxRows = Infinity,
+  }: { after?: Backups | undefined; end?: Date; maxRows?: number } = {},
+): Table {
+  // The ID of a future backup depends on the policy.
+  const keyOf = ({ id, existing, made }: ForecastBackup) => (existing ? id : made.getTime());
+  const [nowKeys, afterKeys] = [new Set(now.map(keyOf)), new Set(after?.map(keyOf))];
+  const all = [...now.filter((backup) => !afterKeys.has(keyOf(backup))), ...(after ?? [])];
+  all.sort((a, b) => b.made.getTime() - a.made.getTime());
+  const change = (key: string | number) => {
+    if (!afterKeys.has(key)) return { text: 'only without the change', tone: 'warning' as const };
+    return nowKeys.has(key) ? 'no change' : { text: 'only with the change', tone: 'good' as const };
+  };
+  const rows = all.slice(0, maxRows).map((backup) => {
+    const { id, made, existing, automated, until, why } = backup;
+    const rules = heldAt(backup, at).map((rule) => RULES[rule] ?? rhythmText(rule));
+    const cells = listed<Cell>([
+      { text: made.toISOString(), as: 'time', lines: end && [ageAt(made, at)] },
+      { text: existing ? id : 'future', lines: end && [automated ? 'automatic' : 'by hand'] },
+      rules.join(', ') || 'nothing',
+      end && {
+        text: until ? momentText(until) : `after ${momentText(end)}`,
+        value: (until ?? end).getTime(),
+        lines: listed([until && why]),
+      },
+      after && change(keyOf(backup)),
+    ]);
+    return { cells };
+  });
+  const about = all.length > maxRows ? `The newest ${maxRows} of ${all.length}.` : undefined;
+  const columns = titled('Made', 'ID', 'Kept by', end && 'Deleted', after && 'The change');
+  return { id: 'on-date', title, about, noun: ['backup', 'backups'], columns, rows };
+}

@@ -1,0 +1,155 @@
+import * as vscode from 'vscode';
+import { policyRequestSchema } from '../../app/messages/policyMessages';
+import type { PolicyRequest, ShownPolicy } from '../../app/messages/policyMessages';
+import type { EditedPolicy } from '../../core/config/policyText';
+import { defined } from '../../core/defined';
+import { coreErrors } from '../../core/errors';
+import type { PlanLine } from '../../core/plan';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { ShownPage } from './shownPage';
+
+/** A change that is planned, but not saved. */
+export interface Change {
+  items: PlanLine[];
+  /** What would be sent to a platform. */
+  request?: string;
+  diff: { title: string; before: vscode.Uri; after: vscode.Uri };
+  question: { message: string; detail: string; buttons: [string] } | undefined;
+  /** Also shows the new settings. */
+  save(): Promise<void>;
+}
+
+/** The form for a cluster's policy and for a platform's retention: a change is planned, reviewed, and only then saved. */
+export abstract class FormPanel {
+  protected readonly page: ShownPage<ShownPolicy>;
+  /** For the current step. */
+  protected abort = new AbortController();
+  #change: Change | undefined;
+  #reviews = 0;
+
+  constructor(
+    protected readonly services: Services,
+    protected entry: ClusterEntry,
+    onClose: () => void,
+    name: string,
+    shown: Partial<ShownPolicy> = {},
+  ) {
+    const cluster = entry.config.name;
+    this.page = new ShownPage<ShownPolicy>(services, {
+      screen: 'policy',
+      title: `${name}: ${cluster}`,
+      about: `${name} of ${cluster}`,
+      shown: { cluster, system: entry.definition.title, ...shown },
+      once: ['overtaken', 'saved'],
+      receive: (request) => void this.receive(request),
+      onClose: () => {
+        // A confirmed change continues; its notification can cancel it.
+        if (this.shown.busy !== 'saving') this.abort.abort();
+        onClose();
+      },
+    });
+  }
+
+  /** Shows the current settings. */
+  protected abstract read(): Promise<void>;
+
+  protected abstract plan(edited: EditedPolicy, kind: string): Promise<Change>;
+
+  get shown(): ShownPolicy {
+    return this.page.shown;
+  }
+
+  protected get isIdle(): boolean {
+    return this.shown.busy === undefined && this.shown.review === undefined;
+  }
+
+  async show(entry: ClusterEntry): Promise<void> {
+    this.entry = entry;
+    this.page.reveal();
+    if (this.isIdle) await this.refresh();
+  }
+
+  /** Resolves when the page's request has been handled. */
+  async receive(message: unknown): Promise<void> {
+    const { data, error } = policyRequestSchema.safeParse(message);
+    if (data) await this.answer(data).catch((failure: unknown) => this.page.fail(failure));
+    else this.services.log.warn(`Policy page: a request was not understood: ${error.message}`);
+  }
+
+  protected async answer(request: PolicyRequest): Promise<void> {
+    if (request.type === 'ready') this.page.post();
+    if (request.type === 'cancel') this.abort.abort();
+    if (request.type === 'keep') this.page.leave('draft');
+    if (request.type === 'keep' && request.draft !== '') this.page.leave('saved');
+    if (this.shown.busy !== undefined) return;
+    if (request.type === 'refresh') await this.refresh();
+    if (request.type === 'review') await this.#review(request.edited, request.kind);
+    if (request.type === 'diff') await this.#diff();
+    if (request.type === 'save') await this.#save(Number(request.on));
+    if (request.type === 'back') {
+      this.page.leave('review', 'problem');
+      this.page.post();
+    }
+  }
+
+  protected refresh(): Promise<boolean> {
+    this.page.leave('review');
+    return this.#step('reading', () => this.read());
+  }
+
+  /** @returns whether it succeeded */
+  async #step(busy: NonNullable<ShownPolicy['busy']>, run: () => Promise<void>): Promise<boolean> {
+    this.abort = new AbortController();
+    await this.page.during(busy, run);
+    return this.shown.problem === undefined;
+  }
+
+  async #review(edited: EditedPolicy, kind: string): Promise<void> {
+    this.page.leave('review');
+    await this.#step('planning', async () => {
+      this.#change = await this.plan(edited, kind);
+      const { items, request, question } = this.#change;
+      const review = { kind, items, ...defined({ request }), asks: question !== undefined };
+      this.page.change({ review: { ...review, number: ++this.#reviews } });
+      await this.#diff();
+    });
+  }
+
+  async #diff(): Promise<void> {
+    if (!this.shown.review || !this.#change || this.page.isClosed) return;
+    const { title, before, after } = this.#change.diff;
+    await vscode.commands.executeCommand('vscode.diff', before, after, `${title}: now ↔ after`, {
+      viewColumn: vscode.ViewColumn.Beside,
+      preserveFocus: true,
+      preview: true,
+    });
+  }
+
+  async #save(number: number): Promise<void> {
+    const { review } = this.shown;
+    const change = this.#change;
+    const isBlocked = review?.items.some(({ severity }) => severity === 'blocker');
+    if (!change || review?.number !== number || isBlocked) {
+      // The page is out of date.
+      this.page.post();
+      return;
+    }
+    const { question } = change;
+    if (question && !(await this.#step('asked', () => this.#confirm(question)))) return;
+    await this.#step('saving', async () => {
+      await change.save();
+      this.page.leave('review');
+      this.page.change({ saved: review.kind });
+    });
+    const { problem } = this.shown;
+    if (this.page.isClosed || problem === undefined) return;
+    const overtaken = (await this.refresh()) && problem.code === 'core.planChanged';
+    this.page.change({ problem, ...(overtaken && { overtaken }) });
+  }
+
+  async #confirm(question: NonNullable<Change['question']>): Promise<void> {
+    if ((await this.services.ui.decide(question)) === question.buttons[0]) return;
+    throw coreErrors.cancelled({ message: 'You did not confirm the change. Nothing was changed.' });
+  }
+}

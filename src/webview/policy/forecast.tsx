@@ -1,0 +1,227 @@
+import { useMemo, useState } from 'preact/hooks';
+import type { ShownPolicy } from '../../app/messages/policyMessages';
+import type { EditedPolicy } from '../../core/config/policyText';
+import { byGroup, forecast, present } from '../../core/retention/forecast';
+import { forecastVault, storageAt } from '../../core/retention/forecastVault';
+import { addInterval } from '../../core/retention/interval';
+import { retentionOf } from '../../core/retention/settings';
+import { listed } from '../../core/sheet';
+import { backupsTable, datesTable, momentText, summary } from '../../sheets/retention';
+import { bytesText } from '../../text/figures';
+import { Region, Select } from '../components/controls';
+import { TableView } from '../components/table';
+import type { Subject } from './draft';
+import { chartText, lanesOf, stretchOf, tickText, ticksOf } from './timeline';
+import type { Lane, Span, Stretch } from './timeline';
+
+interface Props {
+  shown: ShownPolicy;
+  subject: Subject;
+  from: Date;
+  spans: Span[];
+  /** By title: the current policy, then the edited one. */
+  policies: Map<string, EditedPolicy>;
+  /** Some fields are not valid. */
+  isStale: boolean;
+}
+
+const TOO_DENSE = 'The forecast does not support schedules with more than one backup per minute.';
+const UNKNOWN =
+  'There is no forecast, because the platform does not report how long it keeps backups. Enter a policy to see its effect.';
+
+/** Which backups will exist when. */
+export function Forecast(props: Props) {
+  const { subject, spans, policies } = props;
+  const [spanId, setSpanId] = useState('');
+  const span = spans.find(({ id }) => id === spanId) ?? spans[0];
+  // A platform's policy applies to each environment separately.
+  const names = [...byGroup(subject.existing ?? []).keys()];
+  const [chosen, setGroup] = useState<string>();
+  const group = names.find((name) => name === chosen) ?? names[0] ?? '';
+  if (!span || policies.size === 0) return <section>{span ? UNKNOWN : TOO_DENSE}</section>;
+  const lengths = spans.map(({ id, name }) => ({ value: id, label: `Next ${name}` }));
+  const groups = names.map((value) => ({ value, label: value || '(not named)' }));
+  return (
+    <Region id="preview" title="Forecast">
+      <p class="muted">{noteText(props)}</p>
+      <div class="actions">
+        <Select<string> label="Show" value={span.id} options={lengths} onChange={setSpanId} />
+        {groups.length > 1 && (
+          <Select<string> label="Backups of" value={group} options={groups} onChange={setGroup} />
+        )}
+      </div>
+      <Timeline key={span.id} {...props} span={span} group={group} />
+    </Region>
+  );
+}
+
+function noteText({ shown, subject, policies, isStale }: Props): string {
+  const zone = [...policies.values()].at(-1)?.timeZone ?? 'UTC';
+  const local = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  return listed([
+    (subject.existing ?? shown.backups)
+      ? 'Existing backups, and those that the schedules will make. Future backups made by hand are not included.'
+      : 'Existing backups could not be read, so only future backups are shown.',
+    shown.platform?.settings && 'The platform’s own retention is not included.',
+    isStale && 'Some fields are not valid: the last valid values are shown.',
+    subject.whose === 'vault' &&
+      zone !== local &&
+      `Times are in your time zone (${local}). The days of the policy are in ${zone}.`,
+  ]).join(' ');
+}
+
+/** A chart for each policy, a date that can be moved, and the backups on that date. */
+function Timeline(props: Props & { span: Span; group: string }) {
+  const { shown, subject, from, policies, span, group } = props;
+  const stretch = stretchOf(from, span);
+  const { until } = stretch;
+  const versionOf = ([title, policy]: [string, EditedPolicy]) => {
+    const { backups: inVault = [], key = '' } = shown;
+    const vault = shown.settings ? undefined : forecastVault(policy, inVault, from, until, { key });
+    const onPlatform = byGroup(subject.existing ?? []).get(group) ?? [];
+    const backups = vault?.backups ?? forecast(retentionOf(policy), onPlatform, from, until);
+    const sizeText = (at: Date) =>
+      vault?.size.count ? `Total size: ${bytesText(storageAt(vault.backups, at))}.` : '';
+    return { title, backups, sizeText, lanes: lanesOf(backups, retentionOf(policy), stretch) };
+  };
+  const versions = useMemo(() => [...policies].map(versionOf), [policies, group]);
+  const [position, setPosition] = useState(0);
+  const [showsMonths, setShowsMonths] = useState(false);
+  const max = Math.floor((until.getTime() - from.getTime()) / span.step);
+  const moveTo = (to: number) => setPosition(Math.min(max, Math.max(0, Math.round(to))));
+  const onKeyDown = (event: KeyboardEvent) => {
+    const steps = { PageUp: span.page, PageDown: -span.page }[event.key];
+    if (steps === undefined) return;
+    event.preventDefault();
+    moveTo(position + steps);
+  };
+  const at = new Date(from.getTime() + position * span.step);
+  const [now = [], after] = versions.map(({ backups }) => present(backups, at));
+  const spoken = listed([now, after]).map((backups) => summary(backups, at));
+  const table = backupsTable('Backups on this date', now, at, { after, end: until, maxRows: 60 });
+  const months = Array.from({ length: 13 }, (_, number) =>
+    addInterval(from, { number, unit: 'M' }),
+  );
+  const dates = months.filter((date) => date <= until);
+  return (
+    <>
+      {versions.map(({ title, lanes }) => (
+        <figure>
+          <figcaption>{title}</figcaption>
+          <Chart {...{ title, lanes, stretch, span, at }} onMove={(share) => moveTo(share * max)} />
+        </figure>
+      ))}
+      <input
+        type="range"
+        class="slider"
+        id="date"
+        max={max}
+        value={position}
+        aria-label="Date"
+        aria-valuetext={`${momentText(at)}: ${spoken.join('; with the change: ')}`}
+        onInput={(event) => moveTo(event.currentTarget.valueAsNumber)}
+        onKeyDown={onKeyDown}
+      />
+      <p class="legend muted">
+        <span class="existing">existing</span> <span class="future">future</span> To change the
+        date, use the slider, its arrow and page keys, or the chart.
+      </p>
+      <div id="at">
+        <h3>{momentText(at)}</h3>
+        {versions.map(({ title, sizeText }, index) => (
+          <p>
+            <strong>{title}:</strong> {spoken[index]}. {sizeText(at)}
+          </p>
+        ))}
+      </div>
+      {table.rows.length > 0 && <TableView table={table} />}
+      <details onToggle={(event) => setShowsMonths(event.currentTarget.open)}>
+        <summary>Show as a table, month by month</summary>
+        {showsMonths &&
+          versions.map(({ title, backups }) => (
+            <TableView key={title} table={datesTable(title, backups, dates)} />
+          ))}
+      </details>
+    </>
+  );
+}
+
+/** Heights in pixels. */
+const [TITLE, MAX_LANE, MAX_LINE, GAP, AXIS] = [18, 84, 9, 8, 20];
+/** Percent of the width, so that a short-lived backup is still visible. */
+const MIN_BAR = 0.3;
+
+/** Backups as bars over time. Horizontal positions are percentages, so it fits any width. */
+function Chart(props: {
+  title: string;
+  lanes: Lane[];
+  stretch: Stretch;
+  span: Span;
+  at: Date;
+  onMove: (share: number) => void;
+}) {
+  const { title, lanes, stretch, span, at, onMove } = props;
+  const start = stretch.from.getTime();
+  const x = (time: number | Date) =>
+    (100 * (Number(time) - start)) / (stretch.until.getTime() - start);
+  const heightOf = ({ lines }: Lane) => Math.min(MAX_LANE, MAX_LINE * lines);
+  const topOf = (index: number) =>
+    lanes.slice(0, index).reduce((y, lane) => y + TITLE + heightOf(lane) + GAP, 0);
+  const drawLane = (lane: Lane, index: number) => {
+    const [y, height] = [topOf(index), heightOf(lane)];
+    const path = (existing: boolean) =>
+      lane.bars
+        .filter((bar) => bar.existing === existing)
+        .map(({ from, to, line }) => {
+          const left = Math.min(x(from), 100 - MIN_BAR);
+          return `M${left} ${line + 0.5}H${Math.max(x(to) - 0.05, left + MIN_BAR)}`;
+        });
+    return (
+      <g data-lane={lane.id}>
+        <text x={4} y={y + 12}>
+          {lane.title}
+        </text>
+        <svg
+          y={y + TITLE}
+          height={height}
+          viewBox={`0 0 100 ${lane.lines}`}
+          preserveAspectRatio="none"
+        >
+          <path class="existing" d={path(true).join('')} />
+          <path class="future" d={path(false).join('')} />
+        </svg>
+      </g>
+    );
+  };
+  const bars = useMemo(() => lanes.map(drawLane), [lanes]);
+  if (lanes.length === 0) return <p class="muted">There are no backups, and none will be made.</p>;
+  const bottom = topOf(lanes.length);
+  const lineAt = (time: Date) => ({ x1: `${x(time)}%`, x2: `${x(time)}%`, y2: bottom });
+  const drag = (event: PointerEvent & { currentTarget: SVGSVGElement }) => {
+    const { currentTarget: chart, pointerId } = event;
+    if (event.type === 'pointerdown') chart.setPointerCapture(pointerId);
+    const { left, width } = chart.getBoundingClientRect();
+    if (chart.hasPointerCapture(pointerId)) onMove((event.clientX - left) / width);
+  };
+  return (
+    <svg
+      class="chart"
+      role="img"
+      aria-label={chartText(title, lanes, stretch)}
+      height={bottom + AXIS}
+      onPointerDown={drag}
+      onPointerMove={drag}
+    >
+      {ticksOf(stretch, span.id).map((tick) => (
+        <g class="tick">
+          <line {...lineAt(tick)} />
+          <text x={`${x(tick)}%`} y={bottom + 14}>
+            {x(tick) < 94 && tickText(tick, span.id)}
+          </text>
+        </g>
+      ))}
+      {bars}
+      <line class="date" {...lineAt(at)} />
+    </svg>
+  );
+}

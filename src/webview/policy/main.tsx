@@ -1,0 +1,274 @@
+import { announce, post, startPage, useMessages, useSaved } from '../components/page';
+import './policy.css';
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import type { PolicyRequest, ShownPolicy } from '../../app/messages/policyMessages';
+import type { EditedPolicy } from '../../core/config/policyText';
+import { defined } from '../../core/defined';
+import { effectivePolicy } from '../../core/policy/effective';
+import type { Action } from '../../core/sheet';
+import { planNotices } from '../../sheets/planLines';
+import { formSheet } from '../../sheets/policy';
+import { effectText, outlookOf, outlookSection, prunedTable } from '../../sheets/policyOutlook';
+import { Age, Button, Icon, Region } from '../components/controls';
+import { Actions, SectionView, SheetView } from '../components/sheet';
+import { TableView } from '../components/table';
+import { check, draftOf, isUnchanged, parseDraft, subjectsOf } from './draft';
+import type { Draft, Subject } from './draft';
+import { Fields } from './fields';
+import { Forecast } from './forecast';
+import { spansFor, stretchOf } from './timeline';
+
+/** The forecast waits for a pause in typing. */
+const PAUSE_MS = 150;
+
+const send: (request: PolicyRequest) => void = post;
+const onAction = ({ id, on }: Action) => post({ type: id, ...defined({ on }) });
+
+/** The form for a cluster's policy, and for a platform's retention with a tab for each kind of environment. */
+function PolicyPage() {
+  const [shown, setShown] = useState<ShownPolicy>();
+  const [drafts, setDrafts] = useSaved<Partial<Record<string, Draft>>>('drafts', {});
+  const [tab, setTab] = useSaved('tab', '');
+  const [focus, setFocus] = useState<{ on: string | undefined }>();
+  useLayoutEffect(() => {
+    const element = focus?.on ? document.querySelector<HTMLElement>(focus.on) : null;
+    if (element?.matches('h2')) element.tabIndex = -1;
+    element?.focus();
+  }, [focus]);
+  useMessages(({ shown: next }: { shown: ShownPolicy }) => {
+    const kept = { ...drafts };
+    if (!shown && next.draft) kept['cluster'] ??= parseDraft(next.draft);
+    for (const subject of subjectsOf(next)) {
+      const draft = kept[subject.id];
+      if (!draft || (next.saved !== subject.id && !isUnchanged(draft, subject))) continue;
+      kept[subject.id] = undefined;
+      send({ type: 'keep', draft: '' });
+    }
+    if (!kept['cluster']) delete next.draft;
+    if (next.review && next.review.number !== shown?.review?.number) {
+      setTab(next.review.kind);
+      setFocus({ on: '#review-title' });
+    } else if (!next.review && shown?.review) {
+      setFocus({ on: kept['cluster'] && !next.busy ? '#review-change' : topOf(next) });
+    }
+    setDrafts(kept);
+    setShown(next);
+  });
+  if (!shown) return null;
+  const subjects = subjectsOf(shown);
+  const subject = subjects.find(({ id }) => id === tab) ?? subjects[0];
+  if (!subject) return <SheetView sheet={formSheet(shown)} onAction={onAction} />;
+
+  const onChange = (input: Draft, on?: string) => {
+    const draft = isUnchanged(input, subject) ? undefined : input;
+    setDrafts({ ...drafts, [subject.id]: draft });
+    send({ type: 'keep', draft: draft ? JSON.stringify(draft) : '' });
+    // "Saved" and "Not saved yet" were about the input before this change.
+    const { saved, draft: restored, ...rest } = shown;
+    if (saved ?? restored) setShown(rest);
+    setFocus({ on });
+  };
+  const select = (index: number) => {
+    setTab(subjects.at(index % subjects.length)?.id ?? '');
+    setFocus({ on: topOf(shown) });
+    if (shown.review) send({ type: 'back' });
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    const at = subjects.indexOf(subject);
+    const next = { ArrowRight: at + 1, ArrowLeft: at - 1, Home: 0, End: -1 }[event.key];
+    if (next === undefined) return;
+    event.preventDefault();
+    select(next);
+  };
+  const panel = { role: 'tabpanel', id: 'panel', 'aria-labelledby': `tab-${subject.id}` } as const;
+  return (
+    <SheetView sheet={formSheet(shown)} onAction={onAction}>
+      {shown.settings && (
+        <div role="tablist" aria-label="Kinds of environments" onKeyDown={onKeyDown}>
+          {subjects.map(({ id, title }, index) => (
+            <button
+              role="tab"
+              id={`tab-${id}`}
+              aria-selected={id === subject.id}
+              aria-controls="panel"
+              tabIndex={id === subject.id ? 0 : -1}
+              onClick={() => select(index)}
+            >
+              {title}
+              {drafts[id] && ' · edited'}
+            </button>
+          ))}
+        </div>
+      )}
+      <div key={subject.id} {...(shown.settings && panel)}>
+        <Form shown={shown} subject={subject} input={drafts[subject.id]} onChange={onChange} />
+      </div>
+    </SheetView>
+  );
+}
+
+/** Selector of the control that gets the focus when the focused one disappears. */
+const topOf = ({ settings }: ShownPolicy) => (settings ? '[aria-selected=true]' : '#refresh');
+
+function Form(props: {
+  shown: ShownPolicy;
+  subject: Subject;
+  /** Undefined if nothing is changed. */
+  input: Draft | undefined;
+  onChange: (draft: Draft, focus?: string) => void;
+}) {
+  const { shown, subject, input } = props;
+  const { review, settings, busy, at = '' } = shown;
+  const draft = input ?? draftOf(subject);
+  const { problems, warnings, edited } = check(draft, subject);
+  const [lastPart, setLastPart] = useState('schedules');
+  const [lastValid, setLastValid] = useState(input && edited);
+  useEffect(() => {
+    if (!input) setLastValid(undefined);
+    const timer = setTimeout(() => setLastValid(input && (edited ?? lastValid)), PAUSE_MS);
+    return () => clearTimeout(timer);
+  }, [input, at]);
+  const previewed = input && lastValid;
+  const { effect, view } = useMemo(
+    () => preview(shown, subject, previewed, !edited),
+    [shown, previewed, !edited],
+  );
+  const effectAt = (part: string) =>
+    part === lastPart && (
+      <p id="effect" aria-live="polite">
+        {edited && effect}
+      </p>
+    );
+  const onChange = (next: Draft, part: string, focus?: string) => {
+    setLastPart(part);
+    props.onChange(next, focus);
+  };
+  const undo = () => {
+    props.onChange(draftOf(subject), topOf(shown));
+    announce('Your changes were undone.');
+  };
+  const locked = settings?.editable === true ? undefined : settings?.editable;
+  const status = input ? statusText(Object.keys(problems).length) : 'Nothing has been changed.';
+  const canReview = !!input && !!edited && !busy;
+  const title = subject.title ? `Policy of ${subject.title}` : 'Policy';
+  return (
+    <>
+      {review?.kind === subject.id ? (
+        <Review {...review} title={subject.title} busy={!!busy} />
+      ) : (
+        <Region id="policy" title={title} aside={['Read ', <Age time={at} />]}>
+          <Fields {...{ shown, subject, draft, problems, locked, onChange, effectAt }} />
+          <div class={input ? 'draft changed' : 'draft'} hidden={locked !== undefined}>
+            {input &&
+              warnings.map((text) => (
+                <p>
+                  <Icon name="warning" class="inline warning" /> {text}
+                </p>
+              ))}
+            <div class="actions" role="group" aria-label="Your changes">
+              <Button
+                id="review-change"
+                title="Review the Change…"
+                icon="diff"
+                hint={status}
+                primary={canReview}
+                disabled={!canReview}
+                onClick={() => edited && send({ type: 'review', kind: subject.id, edited })}
+              />
+              <Button
+                title="Undo Changes"
+                icon="discard"
+                disabled={!input || !!busy}
+                onClick={undo}
+              />
+              <p class="muted">{status}</p>
+            </div>
+          </div>
+        </Region>
+      )}
+      {view}
+    </>
+  );
+}
+
+function statusText(invalid: number): string {
+  if (invalid === 0) return 'Nothing is saved until you have reviewed the change.';
+  return `${invalid === 1 ? 'One field is' : `${invalid} fields are`} not valid.`;
+}
+
+/** What follows from the current policy, and from the edited one. */
+function preview(
+  shown: ShownPolicy,
+  subject: Subject,
+  own: EditedPolicy | undefined,
+  isStale: boolean,
+) {
+  const from = new Date(shown.at ?? 0);
+  const current = effectivePolicy(subject);
+  const changed = own && effectivePolicy({ ...subject, own });
+  const canDraw = (policy?: EditedPolicy) => spansFor([policy], from).length > 0;
+  const spans = canDraw(changed ?? current)
+    ? spansFor([current, changed].filter(canDraw), from)
+    : [];
+  const policies = new Map<string, EditedPolicy>();
+  if (canDraw(current) && !subject.isDefault) policies.set('Current policy', current ?? {});
+  if (changed) policies.set('With the change', changed);
+  const forecast = <Forecast {...{ shown, subject, from, spans, policies, isStale }} />;
+  if (subject.whose === 'platform') return { view: forecast };
+  const range = spans[0] && { ...stretchOf(from, spans[0]), name: spans[0].name };
+  const before = outlookOf(shown, current, from, canDraw(current) ? range : undefined);
+  const after = changed && outlookOf(shown, changed, from, range);
+  const pruned = prunedTable(shown, before, after);
+  const view = (
+    <>
+      <SectionView {...outlookSection(shown, before, after)} />
+      {pruned.rows.length > 0 && <TableView table={pruned} />}
+      {forecast}
+    </>
+  );
+  return { view, effect: after && effectText(shown, before, after) };
+}
+
+type ReviewProps = NonNullable<ShownPolicy['review']> & {
+  title: string | undefined;
+  busy: boolean;
+};
+
+function Review({ title, items, request, asks, number, busy }: ReviewProps) {
+  const isBlocked = items.some(({ severity }) => severity === 'blocker');
+  const noWarnings = request ? 'No warnings.' : 'No backups will be deleted.';
+  const actions = [
+    {
+      id: 'save',
+      on: String(number),
+      title: `${request ? 'Send' : 'Save'}${asks ? '…' : ''}`,
+      icon: request ? 'cloud-upload' : 'save',
+      hint: asks ? 'Asks you to confirm first' : 'Writes the file',
+      primary: !isBlocked,
+      disabled: isBlocked || busy,
+    },
+    { id: 'back', title: 'Back', icon: 'arrow-left', disabled: busy },
+    { id: 'diff', title: 'Show Difference', icon: 'diff', disabled: busy },
+  ];
+  return (
+    <section>
+      <SectionView
+        id="review"
+        title={title ? `Review: ${title}` : 'Review the change'}
+        text="Nothing has been changed yet. The editor next to this page shows the difference."
+        notices={items.length > 0 ? planNotices(items) : [{ tone: 'good', title: noWarnings }]}
+      />
+      {request && (
+        <Region id="request" title="What will be sent">
+          <pre class="request command">
+            <code>{request}</code>
+          </pre>
+        </Region>
+      )}
+      <Actions actions={actions} label="This change" />
+      {isBlocked && <p class="error">The change can’t be sent: there is a blocker; see above.</p>}
+    </section>
+  );
+}
+
+startPage(<PolicyPage />);

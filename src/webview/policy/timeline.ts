@@ -1,0 +1,120 @@
+import type { EditedPolicy } from '../../core/config/policyText';
+import type { ForecastBackup } from '../../core/retention/course';
+import { addInterval, rhythmText } from '../../core/retention/interval';
+import type { Interval } from '../../core/retention/interval';
+import { soundSchedules } from '../../core/retention/rule';
+import type { RetentionPolicy } from '../../core/retention/settings';
+import { capitalized, momentText } from '../../sheets/retention';
+import { counted } from '../../text/figures';
+
+const HOUR = 3_600_000;
+/** Enough for one backup per minute for a week. */
+const MAX_BARS = 10_500;
+
+/** How far a forecast can go. The date moves by `step` milliseconds, and a page key by `page` steps. */
+export const SPANS = [
+  { id: 'year', name: 'year', length: { number: 1, unit: 'y' }, step: 24 * HOUR, page: 30 },
+  { id: 'quarter', name: '3 months', length: { number: 3, unit: 'M' }, step: 24 * HOUR, page: 7 },
+  { id: 'month', name: 'month', length: { number: 1, unit: 'M' }, step: 6 * HOUR, page: 28 },
+  { id: 'week', name: 'week', length: { number: 1, unit: 'w' }, step: HOUR, page: 24 },
+] as const;
+
+export type Span = (typeof SPANS)[number];
+
+/** The spans in which the policies make few enough backups to draw; longest first. */
+export function spansFor(policies: readonly (EditedPolicy | undefined)[], from: Date): Span[] {
+  const ms = (interval: Interval) => addInterval(from, interval).getTime() - from.getTime();
+  const schedules = policies.flatMap((policy) => policy?.schedules ?? []);
+  const lengths = soundSchedules({ schedules }, 'vault').map(({ rhythm }) => ms(rhythm));
+  return SPANS.filter(({ length }) => ms(length) / Math.min(...lengths) <= MAX_BARS);
+}
+
+/** The stretch of time that is drawn. */
+export interface Stretch {
+  from: Date;
+  until: Date;
+}
+
+/** From a moment on, for a span. */
+export function stretchOf(from: Date, { length }: Span): Stretch {
+  return { from, until: addInterval(from, length) };
+}
+
+export type Lane = ReturnType<typeof lanesOf>[number];
+
+/** Puts each backup in the lane of the rule that keeps it longest. Only the lane of a schedule can be empty. */
+export function lanesOf(
+  backups: readonly ForecastBackup[],
+  policy: RetentionPolicy,
+  stretch: Stretch,
+) {
+  const kept = (count?: number) => (count === undefined ? '' : `, the newest ${count} kept`);
+  const titles = new Map<string, string>();
+  for (const { interval, count } of policy.schedules) {
+    titles.set(interval, capitalized(rhythmText(interval)) + kept(count));
+  }
+  titles.set('manual', `By hand${kept(policy.manualCount)}`);
+  titles.set('pin', 'Pinned, kept permanently');
+  titles.set('aside', 'Set aside: damaged, missing or dated in the future');
+  titles.set('none', 'Automatic, kept by no schedule');
+  const rules = backups.map(lastRuleOf).map((rule) => (titles.has(rule) ? rule : 'none'));
+  return [...titles].flatMap(([id, title], index) => {
+    const own = backups.filter((_, at) => rules[at] === id);
+    const isShown = own.length > 0 || index < policy.schedules.length;
+    return isShown ? { id, title, ...barsOf(own, stretch) } : [];
+  });
+}
+
+function lastRuleOf({ automated, heldBy, holds }: ForecastBackup): string {
+  if (heldBy.includes('pin')) return 'pin';
+  if (heldBy.some((by) => ['damaged', 'missing', 'future'].includes(by))) return 'aside';
+  if (!automated) return 'manual';
+  const rules = holds.filter(({ by }) => heldBy.includes(by));
+  const ends = rules.map(({ until }) => until?.getTime() ?? Infinity);
+  return rules[ends.lastIndexOf(Math.max(...ends))]?.by ?? 'none';
+}
+
+/** Backups that exist at the same time get separate lines. Times are milliseconds since 1970. */
+function barsOf(backups: readonly ForecastBackup[], stretch: Stretch) {
+  const freeFrom: number[] = [];
+  const bars = backups.map(({ made, until, existing }) => {
+    const from = Math.max(made.getTime(), stretch.from.getTime());
+    const to = Math.min(until?.getTime() ?? Infinity, stretch.until.getTime());
+    const free = freeFrom.findIndex((time) => time <= from);
+    const line = free < 0 ? freeFrom.length : free;
+    freeFrom[line] = to;
+    return { from, to, line, existing };
+  });
+  return { bars, lines: Math.max(1, freeFrom.length) };
+}
+
+/** The chart in words, for screen readers. */
+export function chartText(name: string, lanes: readonly Lane[], { from, until }: Stretch): string {
+  const texts = lanes.map(({ title, bars: { length }, lines }) =>
+    length
+      ? `${title}: ${counted(length, 'backup')}, at most ${lines} at a time.`
+      : `${title}: none.`,
+  );
+  const range = `from ${momentText(from)} to ${momentText(until)}`;
+  return `${name}: which backups there are ${range}. ${texts.join(' ') || 'None.'}`;
+}
+
+/** Where the axis is marked: months, Mondays or days, each at midnight of the person's own zone. */
+export function ticksOf({ from, until }: Stretch, span: Span['id']): Date[] {
+  const ticks: Date[] = [];
+  const tick = new Date(from);
+  tick.setHours(0, 0, 0, 0);
+  for (; tick <= until; tick.setDate(tick.getDate() + 1)) {
+    const isMarked = span === 'week' || (span === 'month' ? tick.getDay() : tick.getDate()) === 1;
+    if (tick >= from && isMarked) ticks.push(new Date(tick));
+  }
+  return ticks;
+}
+
+/** How a mark of the axis is called. */
+export function tickText(tick: Date, span: Span['id']): string {
+  const day = span === 'month' || span === 'week' ? 'numeric' : undefined;
+  const year = !day && tick.getMonth() === 0 ? 'numeric' : undefined;
+  const locale = document.documentElement.lang || undefined;
+  return tick.toLocaleDateString(locale, { day, month: 'short', year });
+}
