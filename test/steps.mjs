@@ -54,7 +54,7 @@ const ofTheSystem = [
 /** Slow under Wine, and about nothing that others don't show there: many small files, threads. */
 const slowUnderWine = [
   ...['vault/manyBackups', 'core/agent/walks', 'app/workers/threadedFormat'],
-  'vscode/pruneWords',
+  'sheets/prune',
 ].map((name) => `unit/${name}`);
 
 /** Integration tests and journeys that are quick, and show that the main path works. */

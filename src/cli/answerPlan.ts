@@ -1,7 +1,7 @@
 import type { PlanLine } from '../core/plan';
 import { openQuestion } from '../core/backupQuestions';
 import type { Cli } from './cli';
-import { planLinesText } from './planText';
+import { planNotices } from '../sheets/planLines';
 import { ask } from './prompt';
 
 type Answers = Readonly<Record<string, string>>;
@@ -29,7 +29,7 @@ export async function answerPlan<P extends { items: readonly PlanLine[] }>(
     const proposed = value ?? options[0]?.value;
     const example = proposed === undefined ? '' : ` (e.g. ${proposed})`;
     cli.out.clear();
-    cli.out.note(`\n${planLinesText([open.line])}${known}`.trimEnd());
+    cli.out.note(`\n${cli.out.sheetText({ notices: planNotices([open.line]) })}${known}`.trimEnd());
     const text = await ask(cli.terminal, `${title}${example}, or press Enter to skip: `, {
       hidden: false,
       signal: cli.context.signal,

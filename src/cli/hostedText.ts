@@ -1,10 +1,7 @@
 import type { HostedBackup } from '../core/model';
-import type { RemovePlan } from '../core/plan';
 import type { Capabilities } from '../core/ports';
-import { hostedFacts, hostedState } from '../sheets/hosted';
+import { hostedState } from '../sheets/hosted';
 import type { Cli } from './cli';
-import { planLinesText } from './planText';
-import { renderSheet } from './renderSheet';
 
 export { hostedProblems } from '../sheets/hosted';
 
@@ -36,18 +33,4 @@ export function tellHosted(
   } else if (backup.fetch !== undefined) {
     out.note(`The backup can't be downloaded to the vault: ${backup.fetch}`);
   }
-}
-
-/** What has to be known before one is deleted. */
-export function hostedRemoveText(
-  { backup, items }: RemovePlan<HostedBackup>,
-  cluster: string,
-  { group }: Pick<NonNullable<Capabilities['hosted']>, 'group'>,
-  now: Date,
-): string {
-  return [
-    `Plan: delete a backup on the platform of cluster "${cluster}"\n`,
-    renderSheet({ facts: hostedFacts(backup, { group }, now) }, { width: Infinity, now }),
-    ...(items.length === 0 ? [] : [planLinesText(items)]),
-  ].join('\n');
 }

@@ -1,5 +1,5 @@
-import type { ConflictPolicy, ItemSelector, RestoreChoices, ChangeResult } from './model';
-import type { ChangeAction, PlannedChange, PlanLine, RestorePlan } from './plan';
+import type { ConflictPolicy, ItemSelector, RestoreChoices } from './model';
+import type { ChangeAction, PlannedChange, PlanLine } from './plan';
 
 /*
  * What a person chooses for a restore object by object, as pure functions: the page, the editor and the command line
@@ -133,32 +133,11 @@ function placeOf({ id, name }: PlannedChange): string {
   return id.endsWith(name) ? id.slice(0, -name.length) : id;
 }
 
-/** Actions in the order in which they are told. */
-export const ACTIONS = ['create', 'update', 'leave', 'conflict', 'cannot'] as const;
-
 /** How many of the chosen changes there are of each action. */
 export function countActions(changes: readonly PlannedChange[]): Record<ChangeAction, number> {
   const counts = { create: 0, update: 0, leave: 0, conflict: 0, cannot: 0 };
   for (const { action, chosen } of changes) if (chosen) counts[action]++;
   return counts;
-}
-
-/** What people read for an action. */
-export const ACTION_WORDS = {
-  create: 'create',
-  update: 'update',
-  leave: 'keep',
-  conflict: 'conflict',
-  cannot: 'blocked',
-} as const satisfies Record<PlannedChange['action'], string>;
-
-/** `12 create, 3 keep, 1 conflict, 2 blocked; 4 not chosen`. */
-export function countsText(changes: readonly PlannedChange[]): string {
-  const counts = countActions(changes);
-  const out = changes.filter(({ chosen }) => !chosen).length;
-  const told = ACTIONS.filter((a) => counts[a] > 0).map((a) => `${counts[a]} ${ACTION_WORDS[a]}`);
-  const text = told.length === 0 ? 'nothing chosen' : told.join(', ');
-  return told.length === 0 || out === 0 ? text : `${text}; ${out} not chosen`;
 }
 
 /** Whether a change is carried out: chosen, and something to do. */
@@ -171,37 +150,7 @@ export function destructiveChanges(changes: readonly PlannedChange[]): PlannedCh
   return changes.filter((change) => isActive(change) && change.destructive === true);
 }
 
-/** Whether a plan of a whole restore can be answered: by an answer, a secret, or by accepting something. */
-export function asksAnything({ items }: Pick<RestorePlan, 'items'>): boolean {
-  return items.some(
-    ({ questions = [], asks, acceptable }) =>
-      questions.length > 0 || asks !== undefined || acceptable === true,
-  );
-}
-
 /** Lines that say that something which is there now is taken away. */
 export function destructiveLines(items: readonly PlanLine[]): PlanLine[] {
   return items.filter(({ destructive }) => destructive === true);
-}
-
-const RESULT_WORDS = {
-  done: 'done',
-  left: 'unchanged',
-  failed: 'failed',
-  notReached: 'not started',
-} as const;
-
-/** `9 done, 1 failed, 2 not reached`. */
-export function resultsText(results: readonly ChangeResult[]): string {
-  const order = ['done', 'left', 'failed', 'notReached'] as const;
-  return order
-    .map((kind) => [results.filter(({ result }) => result === kind).length, kind] as const)
-    .filter(([count]) => count > 0)
-    .map(([count, kind]) => `${count} ${RESULT_WORDS[kind]}`)
-    .join(', ');
-}
-
-/** A result in a few words. */
-export function resultWord({ result }: Pick<ChangeResult, 'result'>): string {
-  return RESULT_WORDS[result];
 }

@@ -106,29 +106,13 @@ export function listText(names: readonly string[]): string {
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`;
 }
 
-/**
- * What a restore changes, by kind of thing: `[['Created', '1 key, 2 policies'], ['Changed', '1 key']]`.
- *
- * @param comparedWith ISO time of the backup that stands for the cluster
- */
-export function changeFields(
-  kinds: Readonly<Record<string, { added: number; removed: number; changed: number }>>,
-  comparedWith?: string,
-): [title: string, things: string][] {
-  const titles = { added: 'Created', removed: 'Deleted', changed: 'Changed' } as const;
-  const fields = (['added', 'removed', 'changed'] as const).flatMap((change) => {
-    const things = Object.entries(kinds).filter(([, counts]) => counts[change] > 0);
-    const text = things.map(([kind, counts]) => counted(counts[change], kind, pluralOf(kind)));
-    return text.length === 0 ? [] : [[titles[change], text.join(', ')] as [string, string]];
-  });
-  const holder = comparedWith === undefined ? 'the cluster' : 'that backup';
-  if (fields.length === 0) fields.push(['Changed', `nothing: ${holder} already matches`]);
-  if (comparedWith === undefined) return fields;
-  const newest = `the newest backup, made ${ageText(comparedWith)}: the contents of the cluster can't be read`;
-  return [['Compared with', newest], ...fields];
+/** `a, b and 3 more`. */
+export function firstNames(names: readonly string[], count: number): string {
+  const more = names.length > count ? ` and ${names.length - count} more` : '';
+  return names.slice(0, count).join(', ') + more;
 }
 
-function pluralOf(noun: string): string {
+export function pluralOf(noun: string): string {
   return /[^aeiou]y$/.test(noun) ? `${noun.slice(0, -1)}ies` : `${noun}s`;
 }
 

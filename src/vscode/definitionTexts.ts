@@ -3,7 +3,8 @@ import * as vscode from 'vscode';
 import type { CallOptions } from '../app/workers/operationsClient';
 import { coreErrors } from '../core/errors';
 import type { DecryptionSecrets, TextForm } from '../core/ports';
-import { named, planText } from './commands/pruneWords';
+import { named, pruneDocument } from '../sheets/prune';
+import { localTimeText } from '../text/localTime';
 import { configuredDecryption, withDecryption } from './decryption';
 import { tellChanged } from './definitionDocuments';
 import { backupTitle, definitionUri, parseDefinitionUri } from './definitionUris';
@@ -68,7 +69,7 @@ async function prunePlan(services: Services, entry: ClusterEntry): Promise<strin
   if (policy === undefined) throw gone('The cluster no longer has a policy.');
   const place = await prunePlace(services.store, entry, services.secrets.stored);
   const plan = await services.client.call('planPrune', { ...place, policy });
-  return planText(prunesOnPlatform(entry) ? named(plan) : plan);
+  return pruneDocument(prunesOnPlatform(entry) ? named(plan) : plan, localTimeText);
 }
 
 /** The text of a definition in a backup; without an ID, all of an export. Asks for the passphrase if it is not known. */

@@ -1,8 +1,5 @@
 import type { ItemSelector, RestoreChoices, ChangeResult } from '../../core/model';
-import { isHosted } from '../../core/plan';
 import type { AnyPlan } from '../../core/plan';
-import { asksAnything } from '../../core/restoreChoices';
-import type { ShownError } from './fileMessages';
 
 /** What has come of a plan since it was shown. */
 export interface PlanOutcome {
@@ -11,12 +8,7 @@ export interface PlanOutcome {
   /** One or two sentences: how it went, what to do next. */
   message?: string;
   /** What became of each change, where the restore is one object by object. */
-  changes?: ChangeResult[];
-}
-
-/** Whether it can be planned otherwise; on the platform's side at least without a backup first. */
-export function canChoose(plan: AnyPlan): boolean {
-  return isHosted(plan) || plan.changes !== undefined || asksAnything(plan);
+  changes?: ChangeResult[] | undefined;
 }
 
 /** What is planned anew when it changes. */
@@ -32,9 +24,9 @@ export interface ShownPlan extends PlanWish {
   /** Title of the cluster's system. */
   system: string;
   /** What a restore on the platform's side replaces and what it does not touch. */
-  covers?: string;
+  covers?: string | undefined;
   /** As `Capabilities.answers`. */
-  answers?: Readonly<Record<string, string>>;
+  answers?: Readonly<Record<string, string>> | undefined;
   /** Only told; there is nothing to start. */
   dryRun: boolean;
   /** Another series is another plan from the start: what the page kept of the former is void. */
@@ -43,9 +35,9 @@ export interface ShownPlan extends PlanWish {
   edit: number;
   /** `busy`: these choices are being planned, and `plan` is still of former ones. `failed`: they could not be. */
   state: 'planned' | 'busy' | 'failed';
-  error?: ShownError;
+  error?: { message: string; next: string; code: string } | undefined;
   /** Absent while the person has not decided. */
-  outcome?: PlanOutcome;
+  outcome?: PlanOutcome | undefined;
 }
 
 /** From the page to the editor. */
@@ -62,6 +54,3 @@ export type PlanRequest =
   /** Another restore of the same backup: `PlanLine.afterwards`. */
   | { type: 'afterwards'; only: ItemSelector[] }
   | { type: 'close' };
-
-/** From the editor to the page. */
-export type PlanReply = { type: 'plan'; shown: ShownPlan };

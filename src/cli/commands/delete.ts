@@ -6,10 +6,10 @@ import { backupDocument } from '../backupText';
 import type { Cli, WithCli } from '../cli';
 import { refOf } from '../hosted';
 import type { FoundHosted } from '../hosted';
-import { hostedRemoveText } from '../hostedText';
-import { planLinesText } from '../planText';
 import { confirmByTyping, needConfirmation } from '../prompt';
 import { backupSheet } from '../../sheets/backup';
+import { hostedFacts } from '../../sheets/hosted';
+import { planNotices } from '../../sheets/planLines';
 
 interface Options {
   yes?: boolean;
@@ -37,6 +37,7 @@ export async function deleteFound(
 ): Promise<void> {
   const { out, context } = cli;
   const operations = await cli.operations();
+  const now = cli.services.clock.now();
   const remove = async (id: string, params: Parameters<typeof operations.remove>[0]) => {
     const tail = id.slice(-6);
     await confirmByTyping(
@@ -50,7 +51,9 @@ export async function deleteFound(
   if ('hosted' in found) {
     const { config, cluster, abilities, hosted } = found;
     const plan = await operations.planHostedRemove({ cluster, ref: refOf(hosted) }, context);
-    out.text(hostedRemoveText(plan, config.name, abilities, cli.services.clock.now()));
+    const title = `Plan: delete a backup on the platform of cluster "${config.name}"`;
+    const facts = hostedFacts(plan.backup, abilities, now);
+    out.sheet({ title, facts, notices: planNotices(plan.items) }, now);
     const blocked = plan.items.some(({ severity }) => severity === 'blocker');
     if (dryRun || blocked) {
       out.document({ plan, deleted: false });
@@ -64,12 +67,12 @@ export async function deleteFound(
     return;
   }
   const { id, file, cluster } = found.backup.manifest;
-  const now = cli.services.clock.now();
   const vault = await cli.services.openVault(found.vault, context.log);
   const plans = planRemoval([found.backup], await vault.list(cluster), now);
   if (!yes) {
     out.note(out.sheetText(backupSheet(found.backup, { vault: found.vault }), now));
-    for (const { items } of plans) if (items.length > 0) out.note(planLinesText(items));
+    const notices = plans.flatMap(({ items }) => planNotices(items));
+    if (notices.length > 0) out.note(out.sheetText({ notices }));
   }
   await remove(id, { plans, vault: found.vault });
   out.document({ deleted: backupDocument(found) });

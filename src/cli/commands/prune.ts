@@ -5,20 +5,20 @@ import type { PolicyPlace } from '../../app/policyOperations';
 import type { ClusterConfig } from '../../core/config/parse';
 import { placeText } from '../../core/copyAddress';
 import { isHeldUp, pruneStopped } from '../../core/operations/prune';
-import type { PrunePlan, PruneResult } from '../../core/operations/prune';
 import { forecastCopies } from '../../core/policy/copyForecast';
 import type { CopyForecast } from '../../core/policy/copyForecast';
 import { policyKey } from '../../core/policy/effective';
 import { isHostedMode } from '../../core/policy/hosted';
 import type { VaultRetention } from '../../core/config/policy';
 import { policyProblems } from '../../core/retention/settings';
-import { bytesText, copiesText, counted } from '../../text/figures';
+import { prunedText, pruneSummary, pruneTable, toDelete } from '../../sheets/prune';
+import { copiesText, counted } from '../../text/figures';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { clustersWithPolicy } from '../clustersWithPolicy';
 import { confirmByTyping, needConfirmation } from '../prompt';
 import { resolved } from '../secrets';
-import { table, timeText } from '../../text/terminal';
+import { timeText } from '../../text/terminal';
 import { policyWith, saysPolicy, withPolicyOptions } from './retention/policyOptions';
 import type { PolicyOptions } from './retention/policyOptions';
 
@@ -26,15 +26,6 @@ interface Options extends PolicyOptions {
   all?: boolean;
   dryRun?: boolean;
   yes?: boolean;
-}
-
-interface Planned {
-  place: PolicyPlace;
-  vault: string;
-  plan: PrunePlan;
-  /** Where copies go, and what will lie there. */
-  copies?: CopyForecast[];
-  result?: PruneResult;
 }
 
 export function pruneCommand(program: Command, withCli: WithCli): void {
@@ -50,31 +41,15 @@ export function pruneCommand(program: Command, withCli: WithCli): void {
       const { dryRun, yes } = options;
       refuseTrial(options);
       if (!dryRun) needConfirmation(cli, yes, 'Deleting backups');
-      const operations = await cli.operations();
       const clusters = await clustersWithPolicy(cli, name, {
         all: options.all === true,
         without: saysPolicy(options),
       });
-      const planned: Planned[] = [];
-      for (const cluster of clusters) {
-        const one = await planOf(cli, operations, cluster, options);
-        planned.push(one);
-        tellPlan(cli, one);
-        if (dryRun || !one.plan.items.some(({ keep }) => !keep)) continue;
-        const count = one.plan.items.filter(({ keep }) => !keep).length;
-        const question = `${pruneSummary(one.plan)} Type ${count} to delete them permanently: `;
-        await confirmByTyping(cli, yes, question, String(count));
-        const { place, plan } = one;
-        one.result = await operations.prune({ ...place, policy: plan.policy, plan }, cli.context);
-        cli.out.text(`${prunedText(plan.cluster, one.result)}\n`);
-      }
-      cli.out.document({
-        prunes: planned.map(({ vault, plan, copies, result }) => ({
-          ...{ vault, plan, ...result },
-          ...defined({ copies }),
-        })),
-      });
-      refuseStopped(planned);
+      const prunes = [];
+      for (const cluster of clusters) prunes.push(await prune(cli, cluster, options));
+      cli.out.document({ prunes });
+      const stopped = prunes.find(({ plan }) => isHeldUp(plan))?.plan.stopped;
+      if (stopped !== undefined) throw pruneStopped(stopped);
     }),
   );
 }
@@ -88,17 +63,26 @@ function refuseTrial(options: Options): void {
   });
 }
 
-async function planOf(
-  cli: Cli,
-  operations: Operations,
-  cluster: ClusterConfig,
-  options: PolicyOptions,
-): Promise<Planned> {
+async function prune(cli: Cli, cluster: ClusterConfig, options: Options) {
+  const operations = await cli.operations();
   const policy = retentionOf(cluster, options);
   const place = await placeOf(cli, cluster);
   const plan = await operations.planPrune({ ...place, policy }, cli.context);
   const copies = await copiesOf(cli, operations, cluster, { place, policy });
-  return { place, vault: cluster.vault, plan, ...defined({ copies }) };
+  const summary = pruneSummary(plan, timeText);
+  const forecasts = copies?.map((one) => copiesText({ ...one, place: placeText(one.to) }, 'year'));
+  cli.out.sheet({
+    tables: [pruneTable(plan, timeText)],
+    notices: [summary, ...(forecasts ?? [])].map((title) => ({ tone: 'info', title })),
+  });
+  const planned = { vault: cluster.vault, plan, copies };
+  const count = toDelete(plan).length;
+  if (options.dryRun || count === 0) return planned;
+  const question = `${summary} Type ${count} to delete ${counted(count, 'backup')} permanently: `;
+  await confirmByTyping(cli, options.yes, question, String(count));
+  const result = await operations.prune({ ...place, policy: plan.policy, plan }, cli.context);
+  cli.out.text(`${prunedText(plan.cluster, result)}\n`);
+  return { ...planned, ...result };
 }
 
 /** What will lie where the configuration has backups copied, within a year. */
@@ -138,61 +122,4 @@ function retentionOf({ policy = {} }: ClusterConfig, options: PolicyOptions): Va
     throw cliErrors.usage({ message: problem.text, next: 'Correct the policy options.' });
   }
   return { ...tried, ...defined({ timeZone, smallerBy }) };
-}
-
-function tellPlan({ out }: Cli, { plan, copies = [] }: Planned): void {
-  out.text(prunePlanText(plan));
-  if (plan.items.length > 0) out.text(`\n${pruneSummary(plan)}\n`);
-  for (const one of copies) {
-    out.text(`${copiesText({ ...one, place: placeText(one.to) }, 'year')}\n`);
-  }
-  if (plan.stopped === undefined) return;
-  out.text(`${plan.stopped.text} ${plan.stopped.next}\n`);
-}
-
-/** @throws `core.pruneStopped` where a guard keeps what would go */
-function refuseStopped(planned: readonly Planned[]): void {
-  const held = planned.find(({ plan }) => isHeldUp(plan));
-  if (held?.plan.stopped !== undefined) throw pruneStopped(held.plan.stopped);
-}
-
-/** Every backup of a cluster: whether it stays, what holds it, and why. */
-export function prunePlanText(plan: PrunePlan): string {
-  if (plan.items.length === 0) return `"${plan.cluster}" has no backups.\n`;
-  const rows = plan.items.map(({ id, created, bytes, label, keep, holds, why }) => [
-    id,
-    created === '' ? '-' : timeText(created),
-    bytesText(bytes),
-    keep ? 'keep' : 'DELETE',
-    holds.join(', ') || '-',
-    why + (label === undefined ? '' : ` (${label})`),
-  ]);
-  const head = [
-    { title: 'ID' },
-    { title: 'CREATED' },
-    { title: 'SIZE', align: 'right' as const },
-    { title: 'PRUNE' },
-    { title: 'KEPT BY' },
-    { title: 'WHY' },
-  ];
-  return table(head, rows);
-}
-
-/** What a prune would take away, in a sentence. */
-export function pruneSummary({ cluster, items, frees, lastGood }: PrunePlan): string {
-  const going = items.filter(({ keep }) => !keep).length;
-  if (going === 0) return `Nothing to delete for "${cluster}". Backups kept: ${items.length}.`;
-  const rest = items.length - going;
-  const verb = 'will be deleted';
-  const good =
-    lastGood === undefined
-      ? ''
-      : ` The newest backup that can be restored, made ${timeText(lastGood)}, is kept.`;
-  return `${counted(going, 'backup')} of "${cluster}" ${verb}, which frees ${bytesText(frees)}; ${rest} will be kept.${good}`;
-}
-
-/** What a prune has taken away. */
-export function prunedText(cluster: string, { removed, frees }: PruneResult): string {
-  if (removed.length === 0) return `No backups of "${cluster}" were deleted.`;
-  return `Deleted ${counted(removed.length, 'backup')} of "${cluster}", which freed ${bytesText(frees)}.`;
 }

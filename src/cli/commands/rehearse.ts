@@ -6,7 +6,7 @@ import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { listBackups } from '../backups';
 import { findHosted, hostedCluster, refOf } from '../hosted';
-import { planText } from '../planText';
+import { restoreSheet } from '../../sheets/restore';
 import { ask, confirmByTyping, needConfirmation } from '../prompt';
 import {
   backupSource,
@@ -127,7 +127,7 @@ async function rehearseHosted(
   if (!dryRun) needConfirmation(cli, yes, 'A rehearsal on a platform');
   const plan = await operations.planHostedRehearsal({ cluster, ref }, context);
   const { rehearsedIn: place, source: backup } = plan;
-  out.text(planText(plan, cli.services.clock.now()));
+  out.sheet(restoreSheet(plan), cli.services.clock.now());
   if (dryRun || !plan.possible) {
     out.document({ plan, place, rehearsed: false });
     refuseBlocked(plan);

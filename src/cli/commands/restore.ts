@@ -5,12 +5,19 @@ import { STDIN } from '../../app/stdin';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import { NO_ROOM } from '../../core/operations/planRestore';
 import type { RestoreResult } from '../../core/operations/itemisedRestore';
-import { isHosted } from '../../core/plan';
+import { defined } from '../../core/defined';
 import type { AnyPlan } from '../../core/plan';
 import type { DecryptionSecrets } from '../../core/ports';
-import { countActions, countsText, destructiveLines } from '../../core/restoreChoices';
+import { countActions } from '../../core/restoreChoices';
+import { countsText } from '../../sheets/changes';
+import {
+  nothingToDo,
+  restoreConfirmation,
+  restoredNotice,
+  restoreSheet,
+  resultSheet,
+} from '../../sheets/restore';
 import { answerPlan } from '../answerPlan';
-import { confirmationText, resultsTable } from '../changesText';
 import { choicesOf, refuseUnknown, withChoiceOptions } from '../choiceOptions';
 import type { ChoiceOptions } from '../choiceOptions';
 import type { Cli, WithCli } from '../cli';
@@ -19,10 +26,9 @@ import { clusterNamed } from '../configuration';
 import { confirmByTyping, needConfirmation, ask } from '../prompt';
 import { hostedBackup, refOf } from '../hosted';
 import type { FoundHosted } from '../hosted';
-import { hostedProblems } from '../hostedText';
+import { hostedProblems } from '../../sheets/hosted';
 import { readPayloads, withPayloadOptions } from '../payloads';
 import type { PayloadOptions } from '../payloads';
-import { afterwardsLines, checksText, nothingToDo, planText } from '../planText';
 import { fromVariable, resolved } from '../secrets';
 import {
   chooseSource,
@@ -32,7 +38,7 @@ import {
   withDecryptionOptions,
 } from '../source';
 import type { DecryptionOptions, SourceDocument } from '../source';
-import { counted } from '../../text/figures';
+import { counted, firstNames } from '../../text/figures';
 
 /** What every restore is told. */
 export interface RestoreOptions extends ChoiceOptions {
@@ -152,7 +158,7 @@ async function restoreFrom(
   refuseUnknown(choices, Object.keys(target.payloads ?? {}), first);
   const canAsk = !dryRun && !yes;
   const { plan } = canAsk ? await answerPlan(cli, first, answers, planWith) : { plan: first };
-  out.text(planText(plan, services.clock.now()));
+  out.sheet(restoreSheet(plan), services.clock.now());
   const told = { ...document, plan };
   if (dryRun || !plan.possible) {
     out.document({ ...told, restored: false });
@@ -162,8 +168,9 @@ async function restoreFrom(
   }
   if (yes) refuseUnsaved(plan);
   const checkSecrets = await askToCheckWith(cli, plan, checkToken, yes);
-  const question = `${confirmation(plan)} Type its name to confirm: `;
-  await confirmByTyping(cli, yes, question, plan.cluster);
+  const { question, losses } = restoreConfirmation(plan);
+  const prompt = `${losses.join(' ')} ${question} Type the cluster's name to confirm: `;
+  await confirmByTyping(cli, yes, prompt, plan.cluster);
   let result: RestoreResult;
   try {
     result = await operations.restore({ ...target, plan, checkSecrets }, context);
@@ -171,21 +178,16 @@ async function restoreFrom(
     const { changes } = toErrorInfo(error);
     if (changes !== undefined) {
       out.document({ ...told, restored: false, changes });
-      out.text(`\n${resultsTable(changes)}`);
-      for (const line of afterwardsLines(plan)) out.text(`\n${line}`);
+      out.text('\n');
+      out.sheet(resultSheet(plan, changes));
     }
     throw error;
   }
   out.document({ ...told, restored: true, ...result });
-  out.text(`\nRestored "${plan.cluster}" from ${plan.source}.\n`);
-  if (result.safetyBackup !== undefined) {
-    const where = isHosted(plan) ? ' on the platform' : '';
-    out.text(`The previous state is in safety backup ${result.safetyBackup}${where}.\n`);
-  }
-  if (result.changes !== undefined) out.text(`\n${resultsTable(result.changes)}`);
+  out.text('\n');
+  const verdict = restoredNotice(plan, result);
+  out.sheet({ ...resultSheet(plan, result.changes, result.checks), verdict });
   noteLeft(cli, plan);
-  for (const line of afterwardsLines(plan)) out.text(`\n${line}`);
-  if (result.checks.length > 0) out.text(`\n${checksText(result.checks)}`);
   for (const problem of result.hosted ? hostedProblems(result.hosted) : []) out.warn(problem);
 }
 
@@ -223,16 +225,6 @@ function refuseUnsaved({ cluster, items }: AnyPlan): void {
     message: `${full.title}: ${full.detail ?? ''} Nothing was changed in "${cluster}".`,
     next: 'Free up space for the vault. To restore without a safety backup, add --no-safety-backup.',
   });
-}
-
-function confirmation(plan: AnyPlan): string {
-  if (plan.changes !== undefined) return confirmationText(plan, plan.changes);
-  const first = destructiveLines(plan.items).map(({ title }) => `${title}. `);
-  // The platform says itself what of it is replaced.
-  const rest = isHosted(plan)
-    ? `"${plan.cluster}" will be restored from ${plan.source}.`
-    : `Everything in "${plan.cluster}" will be replaced.`;
-  return first.join('') + rest;
 }
 
 /** What was chosen and could not be done is not passed over in silence. */
@@ -277,9 +269,6 @@ async function askToCheckWith(
   return value ? { [field]: value } : undefined;
 }
 
-/** Objects that a message names before it counts the rest. */
-const NAMED = 5;
-
 /**
  * A restore that leaves out chosen objects does not end well, so neither does its dry run.
  *
@@ -288,10 +277,9 @@ const NAMED = 5;
 function refusePartial({ cluster, source, changes = [] }: AnyPlan): void {
   const missing = changes.filter(({ chosen, action }) => chosen && action === 'cannot');
   if (missing.length === 0) return;
-  const more = missing.length > NAMED ? ` and ${missing.length - NAMED} more` : '';
-  const names = missing.slice(0, NAMED).map(({ id }) => id);
+  const names = missing.map(({ id }) => id);
   throw coreErrors.notRestorable({
-    message: `${counted(missing.length, 'chosen object')} can't be restored to "${cluster}" from ${source}: ${names.join(', ')}${more}.`,
+    message: `${counted(missing.length, 'chosen object')} can't be restored to "${cluster}" from ${source}: ${firstNames(names, 5)}.`,
     next: 'The plan shows the reason for each object. Resolve it, or leave the object out with --except.',
   });
 }
@@ -302,13 +290,12 @@ export function refuseBlocked(plan: AnyPlan): void {
   const reason =
     first?.title ??
     `none of the chosen objects can be restored (${countsText(plan.changes ?? [])})`;
+  const next = first
+    ? first.detail
+    : 'For the reason and your options for each object, see the plan.';
   const rest = more.length === 0 ? '' : ` (and ${more.length} more)`;
   throw coreErrors.notRestorable({
     message: `Cluster "${plan.cluster}" can't be restored from ${plan.source}: ${reason}${rest}.`,
-    ...(first === undefined
-      ? { next: 'For the reason and your options for each object, see the plan.' }
-      : first.detail === undefined
-        ? {}
-        : { next: first.detail }),
+    ...defined({ next }),
   });
 }

@@ -3,20 +3,19 @@ import type { ResolvedCluster } from '../../app/resolvedCluster';
 import type { Backup, HostedBackup } from '../../core/model';
 import { isStored, planRemoval } from '../../core/operations/remove';
 import type { RemovePlan } from '../../core/plan';
-import { bytesText, counted } from '../../text/figures';
+import { hostedLabel } from '../../sheets/hosted';
+import { removalSheet } from '../../sheets/removal';
+import { counted } from '../../text/figures';
 import { rm } from '../../vault/patient';
 import { lineText } from '../backupPlanWords';
 import { editorErrors } from '../editorErrors';
+import { dialogText } from '../renderSheet';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { timeText } from '../text';
 import { backupName } from '../tree/backupItem';
-import { hostedLabel } from '../tree/hostedItem';
-import type { Confirmation } from '../ui';
 import { chooseAnyBackup } from './choose';
 import type { BackupArgument, ChosenBackup } from './choose';
-import { factsText } from './restoreWords';
 
 /** Backups of one cluster that are to be deleted. */
 interface Removal {
@@ -45,8 +44,21 @@ export async function deleteBackup(
     const its = rows.filter((row) => row.entry === entry);
     removals.push(await planned(services, entry, its));
   }
-  if (rows.length === 0 || !(await services.ui.confirm(question(removals)))) return;
-  for (const { entry, ...removal } of removals) await remove(services, entry, removal);
+  if (rows.length === 0) return;
+  const sheet = removalSheet(
+    removals.flatMap(({ entry, plans }) =>
+      plans.map((plan) => ({
+        ...plan,
+        name: nameOf(entry, plan.backup),
+        cluster: entry.config.name,
+      })),
+    ),
+  );
+  const one = rows[0]?.hosted ? 'Delete Permanently' : 'Delete Backup';
+  const accept = rows.length === 1 ? one : `Delete ${rows.length} Backups`;
+  if (await services.ui.confirm({ message: sheet.title, detail: dialogText(sheet), accept })) {
+    for (const removal of removals) await remove(services, removal);
+  }
 }
 
 function chooseOne(
@@ -91,69 +103,11 @@ async function planned(
   return { entry, plans, cluster };
 }
 
-/** How many are named before they are deleted. */
-const NAMED = 12;
-
-function question(removals: readonly Removal[]): Confirmation {
-  const all = removals.flatMap(({ entry, plans }) =>
-    plans.map(({ backup, items }) => ({ backup, items, entry, of: entry.config.name })),
-  );
-  const warnings = new Set(all.flatMap(({ items }) => items.map(lineText)));
-  const ends = [...warnings, ...whereTo(all.map(({ backup }) => backup))].join('\n');
-  const [only] = all;
-  if (only !== undefined && all.length === 1) {
-    const { backup, entry, of } = only;
-    return {
-      message: `Delete backup "${nameOf(entry, backup)}" of cluster "${of}"?`,
-      detail: `${aboutOne(backup)}.\n${ends}`,
-      accept: isStored(backup) ? 'Delete Backup' : 'Delete Permanently',
-    };
-  }
-  const named = all
-    .slice(0, NAMED)
-    .map(({ backup, entry, of }) => `${shortName(entry, backup)} (${of})`);
-  const more = all.length > NAMED ? [`and ${all.length - NAMED} more`] : [];
-  return {
-    message: `Delete ${all.length} backups?`,
-    detail: `${[...named, ...more].join('\n')}\n\n${ends}`,
-    accept: `Delete ${all.length} Backups`,
-  };
-}
-
 function nameOf(entry: ClusterEntry, backup: Backup | HostedBackup): string {
   return isStored(backup) ? backupName(backup) : hostedLabel({ entry, hosted: backup });
 }
 
-function shortName(entry: ClusterEntry, backup: Backup | HostedBackup): string {
-  if (!isStored(backup)) return nameOf(entry, backup);
-  const { label, created } = backup.manifest;
-  return label ?? timeText(created);
-}
-
-function aboutOne(backup: Backup | HostedBackup): string {
-  if (!isStored(backup)) return factsText(backup, new Date());
-  const { file, bytes } = backup.manifest;
-  return `${file}, ${bytesText(bytes)}`;
-}
-
-function whereTo(all: readonly (Backup | HostedBackup)[]): string[] {
-  const stored = all.filter(isStored);
-  const kept = all.length - stored.length;
-  const bytes = stored.reduce((sum, { manifest }) => sum + manifest.bytes, 0);
-  const [goes, them] = all.length === 1 ? ['It', 'it'] : [bytesText(bytes), `${kept} of them`];
-  return [
-    ...(stored.length === 0
-      ? []
-      : [`${goes} will be moved to the trash. If there is no trash, deletion is permanent.`]),
-    ...(kept === 0 ? [] : [`The platform deletes ${them} permanently.`]),
-  ];
-}
-
-async function remove(
-  services: Services,
-  entry: ClusterEntry,
-  { plans, cluster }: Omit<Removal, 'entry'>,
-): Promise<void> {
+async function remove(services: Services, { entry, plans, cluster }: Removal): Promise<void> {
   const { name: of, vault } = entry.config;
   const names = plans.map(({ backup }) => nameOf(entry, backup));
   const what = names.length === 1 ? names.join() : counted(names.length, 'backup');

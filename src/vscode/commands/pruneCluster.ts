@@ -1,7 +1,8 @@
 import * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
-import type { PruneItem, PrunePlan } from '../../core/operations/prune';
+import type { PrunePlan } from '../../core/operations/prune';
 import { whyNothingGoesThere } from '../../core/policy/hosted';
+import { listed } from '../../core/sheet';
 import { commands } from '../../ids';
 import { openText } from '../definitionTexts';
 import { prunePlace, prunes, prunesOnPlatform } from '../prunes';
@@ -12,17 +13,15 @@ import { timeText } from '../text';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
 import {
-  doneText,
-  goText,
-  goingOf,
-  itemName,
   named,
   narrowed,
-  nothingText,
-  planText,
-  sizeText,
-} from './pruneWords';
-import { counted } from '../../text/figures';
+  pruneAmount,
+  pruneDocument,
+  prunedText,
+  pruneSummary,
+  toDelete,
+} from '../../sheets/prune';
+import { bytesText, counted } from '../../text/figures';
 
 /** More rows than this nobody looks through: the whole plan is a document then. */
 const PICKED_AT_MOST = 500;
@@ -42,39 +41,42 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
   );
   if (entry === undefined) return;
   const { name, policy } = entry.config;
-  if (policy === undefined) {
-    void tellNoPolicy(services, entry);
-    return;
-  }
-  if (!prunes(entry)) {
-    void tellElsewhere(services, entry);
+  if (policy === undefined || !prunes(entry)) {
+    void explainNoPrune(services, entry);
     return;
   }
   const onPlatform = prunesOnPlatform(entry);
   const place = { ...(await prunePlace(services.store, entry, services.secrets.asking)), policy };
   const found = await runOperation(services, `Plan the prune of ${name}`, 'planPrune', place);
   const plan = onPlatform ? named(found) : found;
-  const nothing = nothingText(plan, onPlatform);
-  if (nothing !== undefined) {
-    void tellNothing(services, entry, plan, nothing);
+  const showIfAsked = async (answer: string | undefined, shown = plan) => {
+    if (answer !== SHOW_PLAN) return;
+    const query = { of: 'prune', cluster: entry.key } as const;
+    const uri = await openText(`Prune plan of ${name}`, query, pruneDocument(shown, timeText));
+    await vscode.window.showTextDocument(uri, { preview: true });
+  };
+  const going = toDelete(plan);
+  if (going.length === 0 || plan.stopped) {
+    const actions = plan.items.length === 0 ? [] : [SHOW_PLAN];
+    void ui[plan.stopped ? 'warn' : 'info'](pruneSummary(plan, timeText), ...actions).then(
+      showIfAsked,
+    );
     return;
   }
-  const going = goingOf(plan);
-  const chosen =
-    going.length > PICKED_AT_MOST ? going : await choose(services, plan, going, onPlatform);
+  const chosen = going.length > PICKED_AT_MOST ? going : await choose(services, plan, onPlatform);
   if (chosen === undefined || chosen.length === 0) return;
   const wanted = narrowed(plan, new Set(chosen.map(({ id }) => id)));
-  const accept = `Delete ${counted(chosen.length, 'backup').replace(/b(ackups?)$/, 'B$1')}`;
+  const accept = `Delete ${counted(chosen.length, 'Backup')}`;
   const answer = await ui.decide({
     message: `Delete ${counted(chosen.length, 'backup')} ${onPlatform ? 'on the platform of' : 'of'} cluster "${name}"?`,
-    detail: `${detailOf(wanted, chosen)} ${onPlatform ? 'The platform deletes them permanently.' : 'The backups are deleted permanently, not moved to the trash.'}`,
+    detail: `${pruneSummary(wanted, timeText)} ${onPlatform ? 'The platform deletes them permanently.' : 'The backups are deleted permanently, not moved to the trash.'}`,
     buttons: [accept, SHOW_PLAN],
   });
-  if (answer === SHOW_PLAN) await showPlan(entry, wanted);
+  await showIfAsked(answer, wanted);
   if (answer !== accept) return;
   try {
     const params = { ...place, plan: wanted };
-    void ui.info(doneText(name, await runOperation(services, `Prune ${name}`, 'prune', params)));
+    void ui.info(prunedText(name, await runOperation(services, `Prune ${name}`, 'prune', params)));
   } catch (error) {
     if (!isCancellation(error)) throw error;
     // Some may have gone by then.
@@ -87,90 +89,40 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
   }
 }
 
-/** What is the platform's to delete is set there. */
-async function tellElsewhere({ ui }: Services, entry: ClusterEntry): Promise<void> {
+/** Says why the policy deletes nothing, and offers the settings that decide. */
+async function explainNoPrune({ ui }: Services, entry: ClusterEntry): Promise<void> {
   const { definition, config } = entry;
-  const { title, capabilities } = definition;
-  if (capabilities.retention !== true) {
-    void ui.warn(
+  const offer = async (text: string, button: string, command: string) => {
+    if (await ui.warn(text, button)) await vscode.commands.executeCommand(command, { entry });
+  };
+  if (config.policy === undefined) {
+    const text = `Cluster "${config.name}" has no policy that limits how long its backups are kept.`;
+    await offer(text, 'Edit Policy…', commands.editPolicy);
+  } else if (definition.capabilities.retention) {
+    const text = `${definition.title} makes and deletes the backups of cluster "${config.name}" according to its own settings, not the policy.`;
+    await offer(text, 'Edit Retention on the Platform…', commands.editRetention);
+  } else {
+    await ui.warn(
       `The policy does not delete backups on the platform of cluster "${config.name}": ${whyNothingGoesThere(definition) ?? ''}.`,
     );
-    return;
   }
-  const text = `${title} makes and deletes the backups of cluster "${config.name}" according to its own settings, not the policy.`;
-  const edit = 'Edit Retention on the Platform…';
-  if ((await ui.warn(text, edit)) !== edit) return;
-  await vscode.commands.executeCommand(commands.editRetention, { entry });
 }
 
-async function tellNoPolicy({ ui }: Services, entry: ClusterEntry): Promise<void> {
-  const text = `Cluster "${entry.config.name}" has no policy that limits how long its backups are kept.`;
-  const edit = 'Edit Policy…';
-  if ((await ui.warn(text, edit)) !== edit) return;
-  await vscode.commands.executeCommand(commands.editPolicy, { entry });
-}
-
-async function choose(
-  { ui }: Services,
-  plan: PrunePlan,
-  going: readonly PruneItem[],
-  onPlatform: boolean,
-): Promise<readonly PruneItem[] | undefined> {
-  const items = going.map((item) => ({
-    label: itemName(item),
-    description: descriptionOf(plan, item),
-    detail: item.why,
-    picked: true,
-    item,
-  }));
-  const picked = await ui.pickMany(items, {
-    title: `Prune ${plan.cluster}: ${goText(plan)}`,
+function choose({ ui }: Services, plan: PrunePlan, onPlatform: boolean) {
+  const items = toDelete(plan).map(({ id, label, created, bytes, why }) => {
+    const [name = id, ...facts] = listed([
+      label,
+      !!created && timeText(created),
+      bytes > 0 && bytesText(bytes),
+    ]);
+    return { id, label: name, description: facts.join(' · '), detail: why, picked: true };
+  });
+  return ui.pickMany(items, {
+    title: `Prune ${plan.cluster}: ${pruneAmount(plan)}`,
     placeHolder: onPlatform
       ? 'Uncheck backups to keep them for now'
       : 'Uncheck to keep for now, pin to keep permanently',
     matchOnDescription: true,
     matchOnDetail: true,
   });
-  return picked?.map(({ item }) => item);
-}
-
-function detailOf(plan: PrunePlan, going: readonly PruneItem[]): string {
-  const [oldest] = going;
-  const newest = going.at(-1);
-  const span =
-    oldest === undefined || newest === undefined || oldest === newest
-      ? itemName(oldest ?? { created: plan.at })
-      : `from ${timeText(oldest.created)} to ${timeText(newest.created)}`;
-  const stay = plan.items.length - going.length;
-  const size = sizeText(plan, plan.frees);
-  const freed = size === '' ? '' : ` (${size})`;
-  const { lastGood } = plan;
-  const good =
-    lastGood === undefined
-      ? ''
-      : ` That includes the newest backup that can be restored, made ${timeText(lastGood)}.`;
-  return `To be deleted: ${span}${freed}. To be kept: ${counted(stay, 'backup')}.${good}`;
-}
-
-function descriptionOf(plan: PrunePlan, { label, created, bytes }: PruneItem): string {
-  const time = label === undefined || created === '' ? [] : [timeText(created)];
-  return [...time, sizeText(plan, bytes)].filter((fact) => fact !== '').join(' · ');
-}
-
-async function tellNothing(
-  { ui }: Services,
-  entry: ClusterEntry,
-  plan: PrunePlan,
-  text: string,
-): Promise<void> {
-  const actions = plan.items.length === 0 ? [] : [SHOW_PLAN];
-  const answer =
-    plan.stopped === undefined ? await ui.info(text, ...actions) : await ui.warn(text, ...actions);
-  if (answer === SHOW_PLAN) await showPlan(entry, plan);
-}
-
-async function showPlan(entry: ClusterEntry, plan: PrunePlan): Promise<void> {
-  const query = { of: 'prune', cluster: entry.key } as const;
-  const uri = await openText(`Prune plan of ${plan.cluster}`, query, planText(plan));
-  await vscode.window.showTextDocument(uri, { preview: true });
 }

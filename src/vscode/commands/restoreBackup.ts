@@ -1,5 +1,3 @@
-import { defined } from '../../core/defined';
-import { canChoose } from '../../app/messages/planMessages';
 import type { SourceRef } from '../../app/parts';
 import type { ResolvedCluster } from '../../app/resolvedCluster';
 import { toErrorInfo } from '../../core/errors';
@@ -8,12 +6,14 @@ import { isHosted } from '../../core/plan';
 import type { AnyPlan } from '../../core/plan';
 import type { DecryptionSecrets } from '../../core/ports';
 import { commands } from '../../ids';
+import { checksText, restoreConfirmation, restoredNotice } from '../../sheets/restore';
+import { restoresFromVault } from '../../sheets/vault';
 import { spanText } from '../../text/figures';
 import { configuredDecryption, withDecryption } from '../decryption';
 import { backupAt } from '../ownerOf';
-import type { ConfirmedPlan } from '../panels/planSession';
+import type { ConfirmedPlan, PlanSession } from '../panels/planSession';
 import { showRestorePlan } from '../panels/restorePlanPanel';
-import type { PlanPage } from '../panels/restorePlanPanel';
+import { dialogText } from '../renderSheet';
 import { runCommand, tellError } from '../run';
 import { runOperation } from '../runOperation';
 import type { PickItem } from '../pickRows';
@@ -21,11 +21,9 @@ import type { Services } from '../services';
 import { safetyBackup } from '../settings';
 import { sourceOf } from '../store/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
-import { restoresFromVault } from '../vaultWords';
 import { askPayload } from './askQuestion';
 import { backupPick, chooseCluster, chooseHosted } from './choose';
 import type { BackupArgument } from './choose';
-import { confirmation, outcomeText } from './restoreWords';
 
 interface ChosenSource {
   ref: SourceRef;
@@ -102,12 +100,8 @@ async function restoreFrom(
   const page = showRestorePlan(services, plan, {
     dryRun,
     safetyBackup: wanted,
-    replan: ({ payloads, ...wish }, signal) =>
-      services.client.call(
-        'planRestore',
-        { ...target, ...wish, payloads: { ...payloads } },
-        { signal },
-      ),
+    replan: (wish, signal) =>
+      services.client.call('planRestore', { ...target, ...wish }, { signal }),
     askPayload: (asked, from) => askPayload(services, asked, from),
     planOther: (only) => {
       const opened = { ...source, configured: target.decryption };
@@ -130,35 +124,36 @@ async function carryOut(
   entry: ClusterEntry,
   target: { source: SourceRef; cluster: ResolvedCluster; decryption: DecryptionSecrets },
   { plan, payloads }: ConfirmedPlan,
-  page: PlanPage,
+  page: PlanSession,
 ): Promise<'over' | 'again'> {
   const checkSecrets = await askCheckSecret(services, plan);
-  if (checkSecrets === undefined || !(await services.ui.confirm(confirmation(plan)))) {
-    if (canChoose(plan)) page.reopen();
-    else
-      page.tell({
-        kind: 'cancelled',
-        message: 'You did not confirm the restore. Nothing was changed.',
-      });
-    return canChoose(plan) ? 'again' : 'over';
+  const { question, accept, losses, facts, warnings } = restoreConfirmation(plan);
+  const detail = [...losses, ...warnings, '', dialogText({ facts })].join('\n');
+  if (
+    checkSecrets === undefined ||
+    !(await services.ui.confirm({ message: question, detail, accept }))
+  ) {
+    page.setOutcome(undefined);
+    return 'again';
   }
-  page.tell({ kind: 'running' });
+  page.setOutcome({ kind: 'running' });
   const start = performance.now();
   try {
-    const params = { ...target, plan, checkSecrets, payloads: { ...payloads } };
+    const params = { ...target, plan, checkSecrets, payloads };
     const result = await runOperation(services, `Restore ${plan.cluster}`, 'restore', params);
-    const message = outcomeText(result, plan, spanText((performance.now() - start) / 1000));
-    const { changes } = result;
-    page.tell({ kind: 'done', message, ...defined({ changes }) });
+    const took = spanText((performance.now() - start) / 1000);
+    const { title, text } = restoredNotice(plan, result, took);
+    const message = [title, checksText(plan, result), text].join(' ').trim();
+    page.setOutcome({ kind: 'done', message, changes: result.changes });
     void services.ui.info(message);
     return 'over';
   } catch (error) {
     const info = toErrorInfo(error);
-    const { next, category, changes } = info;
-    const message = `${info.message} ${next}`;
-    const kind = category === 'cancelled' ? 'cancelled' : 'failed';
-    page.tell({ kind, message, ...defined({ changes }) });
-    if (!canChoose(plan)) throw error;
+    const message = `${info.message} ${info.next}`;
+    const kind = info.category === 'cancelled' ? 'cancelled' : 'failed';
+    page.setOutcome({ kind, message, changes: info.changes });
+    // The page does not offer to repeat a restore of a whole cluster.
+    if (!isHosted(plan) && plan.changes === undefined) throw error;
     if (kind === 'failed') void tellError(services, commands.restoreBackup, info);
     // Cancelled here, the platform may go on: that has to be known also where the page was closed.
     else if (isHosted(plan)) void services.ui.warn(message);

@@ -65,12 +65,14 @@ export function Checkbox(props: FieldProps<boolean> & { mixed?: boolean }) {
 export function Select<T extends string>(
   props: FieldProps<T> & {
     options: readonly { value: T; label: string; detail?: string | undefined }[];
+    describedBy?: string;
   },
 ) {
   return (
     <label class="field">
       <span class={props.hideLabel ? 'hidden' : ''}>{props.label}</span>
       <select
+        aria-describedby={props.describedBy}
         data-key={props.name}
         value={props.value}
         disabled={props.disabled}

@@ -1,6 +1,7 @@
 import { createContext } from 'preact';
 import type { ComponentChildren } from 'preact';
-import { useContext, useLayoutEffect, useState } from 'preact/hooks';
+import { useContext, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { defined } from '../../core/defined';
 import { TONE_ICONS, knownFacts, listed } from '../../core/sheet';
 import type {
   Action,
@@ -43,8 +44,11 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
   const spoken =
     verdict && `${verdict.title.replace(/\.$/, '')}. ${verdict.text ?? verdict.next ?? ''}`;
   useLayoutEffect(() => announce(spoken ?? title), [spoken, title]);
+  // A new value would redraw every field, and a plan can have thousands.
+  const { onAction, onAnswer } = props;
+  const handlers = useMemo(() => defined({ onAction, onAnswer }), [onAction, onAnswer]);
   return (
-    <HandlerContext.Provider value={props}>
+    <HandlerContext.Provider value={handlers}>
       <header class="head">
         <div class="title">
           <h1>{title}</h1>
@@ -192,7 +196,7 @@ function valueLines(value: string | number, as: FactOptions['as']) {
   return [<time dateTime={value}>{local}</time>, utc, <Age time={value} />];
 }
 
-const questionField = (question: Question) => (
+export const questionField = (question: Question) => (
   <QuestionField key={question.key} question={question} />
 );
 
@@ -203,6 +207,22 @@ function QuestionField({ question }: { question: Question }) {
   useLayoutEffect(() => (submit === undefined ? undefined : setTyped(undefined)), [value]);
   const answer = (given: string | boolean) => onAnswer?.(key, given);
   const field = { name: key, label: title, disabled, onChange: answer };
+  const button = (text: string, given: string, isGiven = false) => (
+    <Button title={text} disabled={disabled || isGiven} onClick={() => answer(given)} />
+  );
+  if (question.secret) {
+    return (
+      <div class="question" role="group" aria-label={title}>
+        <span>{`${title}: ${value ? 'given' : 'not given'}`}</span>
+        {button('Choose File…', 'file')}
+        {button('Enter…', 'text')}
+        {value && button('Clear', 'forget')}
+      </div>
+    );
+  }
+  const only = options?.length === 1 ? options[0]?.value : undefined;
+  if (only && submit) return <div class="question">{button(submit, only, value === only)}</div>;
+  const isListed = options?.some((option) => option.value === value);
   if (typeof value === 'boolean') return <Checkbox {...field} value={value} />;
   const send = () => (typed.trim() === '' ? undefined : answer(typed));
   const onChange = (text: string): void => {
@@ -214,7 +234,11 @@ function QuestionField({ question }: { question: Question }) {
   return (
     <div class="question">
       {options ? (
-        <Select {...field} {...{ value, options }} />
+        <Select
+          {...field}
+          value={value}
+          options={isListed ? options : [{ value, label: value || 'Not answered' }, ...options]}
+        />
       ) : (
         <TextField {...field} {...{ onChange, onKeyDown }} value={typed} />
       )}

@@ -407,7 +407,7 @@ describe('Backups on a platform, in the editor', function () {
       const plan = restored?.params['plan'] as HostedRestorePlan;
       assert.deepEqual([plan.choices, plan.safetyBackup], [choices, false]);
       assert.equal(page()?.outcome?.kind, 'done');
-      assert.match(ui.told.join(), /Restored newest .* platform as before-1/);
+      assert.match(ui.told.join(), /Restored "shop" from newest .* before-1 on the platform/);
       await until('another look at the list', () => ran('listHosted').length > 0);
     });
 

@@ -186,7 +186,7 @@ describe('A policy in the editor', () => {
       await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry() });
       const shown = vscode.window.activeTextEditor?.document.getText() ?? '';
       assert.match(shown, /1 of 2 backups/);
-      assert.match(shown, /delete .*first/);
+      assert.match(shown, /DELETE .*first/);
       assert.match(shown, /keep /);
       assert.equal(ids().length, 2);
     });

@@ -99,7 +99,7 @@ describe('Prune… of backups on a platform', function () {
     let ui = await prune({ ticks: [undefined], decisions: [undefined] });
     assert.match(
       ui.asked.join('\n'),
-      /Delete 2 backups on the platform of cluster "prod"\?[^]*kept: 2 backups[^]*deletes them permanently/,
+      /Delete 2 backups on the platform of cluster "prod"\?[^]*keeps 2 backups[^]*deletes them permanently/,
     );
     assert.equal(deletions(), 0);
     // What is unticked stays this time.
@@ -179,9 +179,9 @@ describe('Prune… of backups on a platform', function () {
     // A document of that name that was open before is filled anew.
     await until('the plan', () => text().includes(auto(3)));
     const shown = text();
-    assert.match(shown, /: 2 of 4 backups\.$/m);
-    assert.match(shown, new RegExp(`^delete .*${auto(3)} .*limit of 1 for 1d`, 'm'));
-    assert.match(shown, /^keep .*by-hand +not made by a schedule of Cluster Backup$/m);
+    assert.match(shown, /deletes 2 of 4 backups: /);
+    assert.match(shown, new RegExp(` DELETE .*limit of 1 for 1d.*${auto(3)}`, 'm'));
+    assert.match(shown, / keep .*not made by a schedule of Cluster Backup \(by-hand\)$/m);
     assert.equal(deletions(), 0);
   });
 
@@ -189,7 +189,10 @@ describe('Prune… of backups on a platform', function () {
     const kept = { schedules: [{ interval: '1d', count: 9 }] };
     await configure(services, { clusters: { prod: master({ policy: kept }) } });
     const ui = await prune({});
-    assert.match(ui.told.join(), /Nothing to prune: .* "prod" are kept\. \[Show Plan\]/);
+    assert.match(
+      ui.told.join(),
+      /Nothing to prune: .* "prod" keeps its \d backups?\. \[Show Plan\]/,
+    );
   });
 
   it('is not offered where the platform deletes by itself, and leads to its settings', async () => {

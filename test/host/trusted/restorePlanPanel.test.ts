@@ -46,13 +46,13 @@ async function eventually(what: () => boolean): Promise<void> {
   assert.ok(what());
 }
 
-const only: PlanPageOptions = { dryRun: false };
+const only: PlanPageOptions = { dryRun: false, replan: () => assert.fail('planned') };
 
 describe('The panel of a restore plan', () => {
   afterEach(() => vscode.commands.executeCommand('workbench.action.closeAllEditors'));
 
   it('only tells a dry run', async () => {
-    const page = showRestorePlan(services, plan('dry'), { dryRun: true });
+    const page = showRestorePlan(services, plan('dry'), { ...only, dryRun: true });
     assert.equal(await page.decision(), undefined);
     await eventually(() => tabs('dry').length === 1);
     assert.match(shownOnPage('dry')?.answers?.['initSwarm'] ?? '', /new swarm/);
@@ -67,7 +67,7 @@ describe('The panel of a restore plan', () => {
     await vscode.window.tabGroups.close(tabs('one'));
     assert.equal(await answer, undefined);
     // Nothing to tell it any more, and nobody to wait for.
-    page.tell({ kind: 'done' });
+    page.setOutcome({ kind: 'done' });
     assert.equal(await page.decision(), undefined);
   });
 
@@ -77,7 +77,7 @@ describe('The panel of a restore plan', () => {
     const second = showRestorePlan(services, plan('two'), only);
     assert.equal(await answer, undefined);
     await eventually(() => tabs('two').length === 1);
-    first.tell({ kind: 'done' });
+    first.setOutcome({ kind: 'done' });
     assert.equal(shownOnPage('two')?.outcome, undefined);
     const closing = second.decision();
     await vscode.window.tabGroups.close(tabs('two'));
@@ -114,7 +114,7 @@ describe('The panel of a restore plan', () => {
       payloads: { 'secret/web_key': 'c2VjcmV0' },
     });
     assert.equal(shownOnPage('three')?.outcome?.kind, 'asked');
-    page.reopen();
+    page.setOutcome(undefined);
     assert.equal(shownOnPage('three')?.outcome, undefined);
   });
 

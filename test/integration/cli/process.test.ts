@@ -190,7 +190,7 @@ describe('The command line as a process', function () {
     assert.match(made.text, /Backed up "prod"/);
     const [file = ''] = await at.vaultFiles();
 
-    const confirm = /Type its name to confirm: /;
+    const confirm = /Type the cluster's name to confirm: /;
     const args = ['restore', file, '--to', 'prod', '--no-safety-backup'];
     const refused = await onTerminal(args, [secret, [confirm, 'pord']]);
     assert.equal(refused.code, 130, refused.text);

@@ -125,7 +125,9 @@ describe('The values of secrets, dumps and images', function () {
       '--yes',
     );
     const [, command = ''] =
-      /of db, load the dump afterwards [^]*?\n {2}cluster-backup (.+)\n/.exec(restored.out) ?? [];
+      /of db, load the dump afterwards [^]*?\n {2}Load .*: cluster-backup (.+)\n/.exec(
+        restored.out,
+      ) ?? [];
     assert.equal(command, `restore ${manifest.id} --to next --only dump/db/dump`);
     const other = ['--answer', 'load:db/dump=cat > /data/chosen; echo careful >&2'];
     const loaded = await run(...command.split(' '), ...other, '--yes');

@@ -140,7 +140,7 @@ describe('The plan of a restore on the platform’s side, in a browser', functio
     const text = await page.page.locator('main').innerText();
     assert.match(text, /Upsun \/ Platform\.sh/);
     assert.match(text, /Git does not change/);
-    assert.match(text, /Safety backup on the platform/);
+    assert.match(text, /The platform makes a safety backup first/);
     assert.doesNotMatch(text, /Not answered/);
     const list = page.page.getByLabel(target.title);
     assert.equal(await list.inputValue(), 'main');

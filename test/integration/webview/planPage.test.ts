@@ -60,8 +60,8 @@ describe('The page of a restore plan in a browser', function () {
       choices: { except: ['service/s1000'] },
     });
     const made = await page.page.locator('tr:not([data-old])').allInnerTexts();
-    // The row, the heading of its group, and the head of the table.
-    assert.equal(made.length, 3, made.join('\n'));
+    assert.deepEqual(made, []);
+    assert.match(await row.innerText(), /Not chosen/);
     assert.ok(await box.evaluate((element) => element === document.activeElement));
     assert.equal(await box.isChecked(), false);
     assert.ok((await row.locator('details').getAttribute('open')) !== null);
@@ -84,7 +84,9 @@ describe('The page of a restore plan in a browser', function () {
     await page.show({ plan, outcome: { kind: 'running' } });
     const button = page.page.getByRole('button', { name: 'Load Dump…' });
     assert.ok(await button.isDisabled());
+    assert.match(await page.page.locator('.banner').innerText(), /notification/);
     await page.show({ plan, outcome: { kind: 'failed', message: 'Not complete' } });
+    assert.match(await page.page.locator('.banner').innerText(), /Not complete/);
     await button.click();
     assert.deepEqual((await page.sent()).at(-1), { type: 'afterwards', only });
   });
@@ -144,6 +146,19 @@ describe('The page of a restore plan in a browser', function () {
     await page.page.keyboard.press('Enter');
     assert.deepEqual((await rename()).at(-1), { 'volume/n1/data': 'c' });
     assert.equal(await field.count(), 0);
+    await opener.click();
+    await field.fill('third');
+    await field.press('Escape');
+    assert.deepEqual((await rename()).at(-1), { 'volume/n1/data': 'c' });
+    // A name that is not valid is not sent, and blocks the restore until its field is gone.
+    await page.show({ plan, edit: 99 });
+    await opener.click();
+    await field.fill('-');
+    assert.deepEqual((await rename()).at(-1), { 'volume/n1/data': 'c' });
+    assert.ok(await page.page.locator('#restore').isDisabled());
+    assert.match(await page.page.getByRole('status').innerText(), /letters, digits/);
+    await page.page.getByRole('searchbox').fill('nothing');
+    await page.page.locator('#restore:enabled').waitFor();
   });
 
   it('shows a heading that is scrolled to below its own header', async () => {

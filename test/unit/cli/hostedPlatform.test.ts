@@ -209,16 +209,23 @@ describe('hosted restore on the command line', () => {
     assert.equal(outcome.code, 0, outcome.err);
     assert.equal(
       outcome.out,
-      `Plan: restore cluster "prod" from nightly, on the platform
+      `Restore plan: prod
 
-Backup  main/aaaaaa1111
-Made    2026-11-20 12:00:00Z (1 day ago)
+Backup   nightly, on the platform
+ID       aaaaaa1111
+Group    main
+State    ready (CREATED)
+Created  2026-11-20 12:00:00Z (1 day ago)
+Size     1.50 MB (1500000 bytes)
+Origin   manual
 
 WARNING: It is old [p.old]
 note: It goes where it came from [p.target]
   Another environment: --answer target=stage
+The platform makes a safety backup first.
 
-A safety backup will be made first, on the platform.
+Possible, with 1 warning
+  Read it before you go on.
 `,
     );
     assert.deepEqual(outline(outcome), ['listHosted', 'planRestore']);
@@ -239,7 +246,10 @@ A safety backup will be made first, on the platform.
     const lost: PlanLine = { ...warning, title: 'Newer tasks are killed', destructive: true };
     const plan = planned({ items: [lost, warning] });
     const outcome = await run(argv, world({ plan }, { typed: 'prod' }));
-    assert.match(outcome.err, /Newer tasks are killed\. "prod" will be restored/);
+    assert.match(
+      outcome.err,
+      /Newer tasks are killed\. Restore nightly on the platform of cluster "prod"/,
+    );
   });
 
   it('asks nobody who is not there, before anything is read', async () => {
@@ -267,7 +277,7 @@ A safety backup will be made first, on the platform.
     assert.deepEqual(sent.source, { kind: 'hosted', id: ready.id, group: 'main' });
     assert.deepEqual(sent.choices, { answers: { target: 'stage' } });
     assert.equal(sent.safetyBackup, false);
-    assert.match(outcome.out, /NO safety backup/);
+    assert.match(outcome.out, /WARNING: No safety backup/);
   });
 
   it('refuses answers that nobody asked for', async () => {

@@ -61,17 +61,17 @@ describe('restore, object by object, on the command line', () => {
     // The restore would leave out a chosen object.
     assert.equal(code, 3);
     assert.match(err, /1 chosen object can't be restored to "prod" from .*: secret\/web_key\./);
-    assert.match(out, /\n1 chosen object can't be restored: see above\.\n/);
-    const text = out.slice(out.indexOf('CHANGES'));
+    assert.match(out, /2 chosen objects can’t be restored/);
     assert.match(
-      text,
-      /^CHANGES {2}1 create, 1 update, 1 keep, 1 conflict, 1 blocked; 1 not chosen\n\nStack web: /,
+      out,
+      /^Objects +1 create, 1 update, 1 keep, 1 conflict, 1 blocked, 1 not chosen\n\nStack web \(/m,
     );
-    assert.match(text, /\n {2}\+ {2}create {4}service\/web_db {2}\(as web_db2\)\n/);
-    assert.match(text, /\n {2}~ {2}update {4}volume\/node1\/data {2}\(1\.50 MB, DESTRUCTIVE\)\n/);
-    assert.match(text, /\n {2}- {2}not chosen {2}config\/other\n/);
-    assert.match(text, /differs: image: nginx:1 instead of nginx:2\n/);
-    assert.match(text, /\[payloadMissing\]\n {6}Content of .*: .*--secret web_key=FILE\n/);
+    assert.match(out, /\ncreate: service\/web_db \(as web_db2\)\n/);
+    assert.match(out, /\nupdate: volume\/node1\/data \(1\.50 MB, DESTRUCTIVE\)\n/);
+    assert.match(out, /\nnot chosen: config\/other\n/);
+    assert.match(out, /differs: image: nginx:1 instead of nginx:2\n/);
+    assert.match(out, /\[payloadMissing\]\n.*\n {2}Content of .*: --secret web_key=FILE\n/);
+    const { out: text } = await run([...to, '--dry-run'], world({ typed: '' }));
     assert.deepEqual(
       text.split('\n').filter((line) => line.length > 80),
       [],
@@ -88,9 +88,9 @@ describe('restore, object by object, on the command line', () => {
     } as const;
     const items = [{ ...line, afterwards: { action: 'Load Dump…', only } }];
     const { out } = await run([...to, '--yes'], world({}, itemised({ items })));
-    const command = `  cluster-backup restore ${ID} --to prod --only dump/web_db/dump\n`;
+    const command = `  Load Dump: cluster-backup restore ${ID} --to prod --only dump/web_db/dump\n`;
     assert.ok(out.includes(`WARNING: Load the dump afterwards [x.dump]\n${command}`), out);
-    assert.ok(out.includes(`\nLoad the dump afterwards:\n${command}`), out);
+    assert.ok(out.includes(`\nLoad the dump afterwards\n${command}`), out);
   });
 
   it('hands on what was chosen, to the word', async () => {
@@ -198,17 +198,17 @@ describe('restore, object by object, on the command line', () => {
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(
       outcome.err,
-      /1 object will be created and 1 object will be changed.* lost from: volume\/node1\/data\. No safety backup.* Type/,
+      /No safety backup.* lost from: volume\/node1\/data\..* create 1 object and change 1 object\. Type/,
     );
-    assert.doesNotMatch(outcome.err, /Everything in/);
+    assert.doesNotMatch(outcome.err, /everything in/i);
   });
 
   it('sends the plan that was shown, tells each result, and warns of what was left', async () => {
     const outcome = await run([...to, '--yes'], world());
     assert.equal(outcome.code, 0);
     assert.deepEqual((asked(outcome, 'restore') as { plan: unknown }).plan, itemised());
-    assert.match(outcome.out, /RESULTS {2}1 done, 1 unchanged\n/);
-    assert.match(outcome.out, / {2}done {7}service\/web_db\n {6}created\n/);
+    assert.match(outcome.out, /Results \(1 done, 1 unchanged\):\n/);
+    assert.match(outcome.out, /done: service\/web_db\n {2}created\n/);
     assert.match(outcome.err, /Warning: .* conflict: 1 object/);
     assert.match(outcome.err, /Warning: .* blocker: 1 object/);
   });
@@ -223,8 +223,8 @@ describe('restore, object by object, on the command line', () => {
     const operations = { restore: () => Promise.reject(error) };
     const outcome = await run([...to, '--yes'], world({ operations }));
     assert.equal(outcome.code, 1);
-    assert.match(outcome.out, /RESULTS {2}1 done, 1 failed, 1 not started\n/);
-    assert.match(outcome.out, / {2}failed {7}service\/web_db\n {6}no space\n$/);
+    assert.match(outcome.out, /Results \(1 done, 1 failed, 1 not started\):\n/);
+    assert.match(outcome.out, /FAILED: service\/web_db\n {2}no space\n$/);
     assert.match(outcome.err, /\[core\.restoreIncomplete\]\nNext: Fix/);
     const json = await run([...to, '--yes', '--json'], world({ operations }));
     const document = JSON.parse(json.out) as { restored: boolean; changes: unknown };
@@ -236,7 +236,10 @@ describe('restore, object by object, on the command line', () => {
       itemised({ possible: false, changes: [change('service/a', { action })] });
     const again = await run([...to, '--yes'], world({}, only('leave')));
     assert.equal(again.code, 0, again.err);
-    assert.match(again.out, /Nothing to do: everything you chose already matches the backup\.\n$/);
+    assert.match(
+      again.out,
+      /Nothing to do\n {2}Everything you chose already matches the backup\.\n$/,
+    );
     const stuck = await run([...to, '--yes'], world({}, only('cannot')));
     assert.equal(stuck.code, 3);
     assert.match(stuck.err, /\(1 blocked\)/);

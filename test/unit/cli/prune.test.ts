@@ -53,7 +53,7 @@ describe('cluster-backup prune', () => {
     assert.match(outcome.out, new RegExp(`${OTHER_ID} .* DELETE +- +limit of 7 for 1d`));
     assert.match(
       outcome.out,
-      /1 backup of "prod" will be deleted, which frees 2\.00 MB; 1 will be kept\./,
+      /Pruning "prod" deletes 1 of 2 backups \(2\.00 MB\): .* It keeps 1 backup\./,
     );
     assert.equal(asked(outcome, 'prune'), undefined);
     assert.deepEqual(asked(outcome, 'planPrune'), {
@@ -80,7 +80,7 @@ describe('cluster-backup prune', () => {
     const { out } = await run(['prune', 'prod', '--dry-run'], world(good));
     assert.match(
       out,
-      /The newest backup that can be restored, made 2026-11-20 12:00:00Z, is kept\./,
+      /keeps 1 backup\. That includes the newest backup that can be restored, made 2026-11-20 12:00:00Z\./,
     );
   });
 
@@ -88,7 +88,7 @@ describe('cluster-backup prune', () => {
     const outcome = await run(['prune', 'prod'], world(plan(), { typed: '1' }));
     assert.equal(outcome.code, 0, outcome.err);
     assert.deepEqual((asked(outcome, 'prune') as { plan: unknown }).plan, plan());
-    assert.match(outcome.out, /Deleted 1 backup of "prod", which freed 2\.00 MB\./);
+    assert.match(outcome.out, /Deleted 1 backup of cluster "prod" \(2\.00 MB\)\./);
   });
 
   it('deletes nothing where something else is typed, and asks nobody who is not there', async () => {
@@ -104,7 +104,7 @@ describe('cluster-backup prune', () => {
     const nothing = plan({ items: [item(ID, true, 'newest')], frees: 0 });
     const outcome = await run(['prune', 'prod', '--yes'], world(nothing));
     assert.equal(outcome.code, 0);
-    assert.match(outcome.out, /Nothing to delete for "prod"\. Backups kept: 1\./);
+    assert.match(outcome.out, /Nothing to prune: cluster "prod" keeps its 1 backup\./);
     assert.equal(asked(outcome, 'prune'), undefined);
   });
 

@@ -27,20 +27,28 @@ describe('restore on the command line', () => {
     assert.equal(outcome.code, 0);
     assert.equal(
       outcome.out,
-      `Plan: restore cluster "prod" from prod.snap
+      `Restore plan: prod
 
-Backup         ${ID}
+Backup         prod.snap
+ID             ${ID}
 Made           2026-11-20 12:00:00Z (1 day ago)
-Index          3272
+Size           2.00 kB
 Content        3.79 kB in 40 records
+Index          3272
 Cluster index  4000
 
-REPLACED  NOW  AFTER
-KVS        41     40
+Contents
+WHAT        NOW  AFTER   CHANGE
+Keys (KVS)   41     40  1 fewer
+
+What will be replaced:
+Everything in "prod" will be replaced with the backup, even where the numbers are the same. Anything written since the backup was made will be lost.
 
 note: The cluster is stable [consul.health]
+A safety backup is made first.
 
-A safety backup will be made first.
+Ready to restore
+  The backup is intact. There are no blockers.
 `,
     );
     assert.equal(asked(outcome, 'restore'), undefined);
@@ -83,7 +91,7 @@ A safety backup will be made first.
   it('has the name of the cluster typed', async () => {
     const right = await run(to, world({ typed: 'prod' }));
     assert.equal(right.code, 0, right.err);
-    assert.match(right.err, /Everything in "prod" will be replaced/);
+    assert.match(right.err, /Replace everything in cluster "prod"\?/);
     for (const typed of ['yes', '', 'PROD']) {
       const wrong = await run(to, world({ typed }));
       assert.equal(wrong.code, 130);
@@ -97,7 +105,7 @@ A safety backup will be made first.
     assert.equal(outcome.code, 0);
     assert.deepEqual((asked(outcome, 'restore') as { plan: unknown }).plan, plan());
     assert.match(outcome.out, /\nRestored "prod" from prod\.snap\.\n.* backup SAFETY\.\n/);
-    assert.match(outcome.out, /\nKVS {12}40 {11}40\nNode {12}1 {2}not counted\n$/);
+    assert.match(outcome.out, /\nKVS {12}40 {11}40\nNode {12}1 {2}not counted\n/);
   });
 
   it('makes a safety backup unless told not to', async () => {
@@ -203,9 +211,9 @@ describe('delete on the command line', () => {
     it('says how each is answered', async () => {
       const { out } = await run([...to, '--dry-run'], world({}, asking));
       assert.match(out, /Uninstall it: --answer uninstall=1\n/);
-      assert.match(out, /To continue anyway: --accept x\.other\n/);
+      assert.match(out, /Continue anyway: --accept x\.other\n/);
       assert.match(out, /Unlock key: --secret unlockKey=FILE or --secret-env unlockKey=VARIABLE\n/);
-      assert.match(out, /No safety backup: There is nothing to back up\.\n$/);
+      assert.match(out, /No safety backup: There is nothing to back up\.\n/);
     });
 
     it('hands on what was answered, and the secret beside it', async () => {
@@ -220,7 +228,10 @@ describe('delete on the command line', () => {
 
     it('names in the question what is taken away first', async () => {
       const outcome = await run([...to, ...given], world({ env, typed: 'prod' }, asking));
-      assert.match(outcome.err, /Version 1 is uninstalled first\. Everything in "prod"/);
+      assert.match(
+        outcome.err,
+        /Version 1 is uninstalled first\. Replace everything in cluster "prod"/,
+      );
     });
 
     it('refuses what the plan does not ask for', async () => {

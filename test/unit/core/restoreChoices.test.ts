@@ -3,12 +3,10 @@ import fc from 'fast-check';
 import type { RestoreChoices } from '../../../src/core/model';
 import {
   countActions,
-  countsText,
   destructiveChanges,
   isChosen,
   nameProblem,
   policyOf,
-  resultsText,
   selectorOf,
   selects,
   withAccepted,
@@ -18,6 +16,7 @@ import {
   withPolicy,
 } from '../../../src/core/restoreChoices';
 import { change } from '../../support/plans';
+import { countsText } from '../../../src/sheets/changes';
 
 const NAMES = ['a', 'b', 'web_api', 'data'];
 const changes = fc.uniqueArray(
@@ -152,8 +151,9 @@ describe('A plan in figures', () => {
 
   it('counts what is chosen, and tells what is not', () => {
     assert.deepEqual(countActions(all), { create: 1, update: 1, leave: 0, conflict: 1, cannot: 0 });
-    assert.equal(countsText(all), '1 create, 1 update, 1 conflict; 1 not chosen');
-    assert.equal(countsText([change('a', { chosen: false })]), 'nothing chosen');
+    assert.equal(countsText(all), '1 create, 1 update, 1 conflict, 1 not chosen');
+    assert.equal(countsText([change('a', { chosen: false })]), '1 not chosen');
+    assert.equal(countsText([]), 'nothing chosen');
   });
 
   it('calls destructive only what will be done', () => {
@@ -166,7 +166,7 @@ describe('A plan in figures', () => {
   it('tells results', () => {
     const result = (id: string, kind: 'done' | 'failed' | 'notReached') => ({ id, result: kind });
     assert.equal(
-      resultsText([result('a', 'failed'), result('b', 'done'), result('c', 'notReached')]),
+      countsText([result('a', 'failed'), result('b', 'done'), result('c', 'notReached')]),
       '1 done, 1 failed, 1 not started',
     );
   });

@@ -21,15 +21,21 @@ interface Call {
 function world(options: { dryRun?: boolean; plan?: RestorePlan } = {}) {
   const calls: Call[] = [];
   const posted: ShownPlan[] = [];
-  const session: PlanSession = new PlanSession({
-    plan: options.plan ?? itemisedPlan([change('service/a')]),
-    dryRun: options.dryRun ?? false,
-    series: 1,
-    debounceMs: 5,
-    replan: (wish, signal) =>
-      new Promise((resolve, reject) => calls.push({ wish, signal, resolve, reject })),
-    onChange: () => posted.push(session.shown),
-  });
+  const session: PlanSession = new PlanSession(
+    {
+      plan: options.plan ?? itemisedPlan([change('service/a')]),
+      dryRun: options.dryRun ?? false,
+      series: 1,
+      system: 'Docker Swarm',
+      safetyBackup: true,
+    },
+    {
+      debounceMs: 5,
+      replan: (wish, signal) =>
+        new Promise((resolve, reject) => calls.push({ wish, signal, resolve, reject })),
+      onChange: () => posted.push(session.shown),
+    },
+  );
   const call = async (index: number): Promise<Call> => {
     for (let i = 0; i < 200 && calls.length <= index; i++) await after(2);
     const found = calls[index];
@@ -88,7 +94,7 @@ describe('A plan while its choices change', () => {
     // A page that still shows the former plan.
     assert.equal(session.confirm(0), undefined);
     assert.equal(session.confirm(1)?.plan, result);
-    session.tell({ kind: 'asked' });
+    session.setOutcome({ kind: 'asked' });
     assert.equal(session.confirm(1), undefined);
   });
 
@@ -140,7 +146,7 @@ describe('A plan while its choices change', () => {
 
   it('plans again after a restore that is not complete, and after none that is done', async () => {
     const { session, call, calls } = world();
-    session.tell({ kind: 'failed', changes: [{ id: 'service/a', result: 'failed' }] });
+    session.setOutcome({ kind: 'failed', changes: [{ id: 'service/a', result: 'failed' }] });
     session.choose(LEAVE_OUT, 1);
     assert.equal(session.shown.state, 'planned');
     session.replan();
@@ -148,7 +154,7 @@ describe('A plan while its choices change', () => {
     (await call(0)).resolve(planned({}));
     await after(1);
     assert.ok(session.confirm(session.shown.edit));
-    session.tell({ kind: 'done' });
+    session.setOutcome({ kind: 'done' });
     session.replan();
     await after(20);
     assert.equal(calls.length, 1);
@@ -157,8 +163,8 @@ describe('A plan while its choices change', () => {
 
   it('lets the person choose on who did not confirm', () => {
     const { session } = world();
-    session.tell({ kind: 'asked' });
-    session.reopen();
+    session.setOutcome({ kind: 'asked' });
+    session.setOutcome(undefined);
     assert.ok(session.confirm(0));
   });
 

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import {
   ALL_CHANGES,
   groupsOf,
-  hindrances,
-  kindTitle,
+  acceptQuestions,
+  withResults,
   offersName,
   offersPolicy,
-} from '../../../src/webview/plan/changeRows';
-import type { ChangesView } from '../../../src/webview/plan/changeRows';
-import { verdict } from '../../../src/webview/plan/words';
+} from '../../../src/sheets/changes';
+import type { ChangesView } from '../../../src/sheets/changes';
+import { restoreVerdict as verdict } from '../../../src/sheets/restore';
 import { change, itemisedPlan } from '../../support/plans';
 
 const CHANGES = [
@@ -30,21 +30,26 @@ const ids = (view = ALL_CHANGES) =>
 describe('The rows of a plan object by object', () => {
   it('stand under their stack, those in none last, or under their kind in the order of the plan', () => {
     assert.deepEqual(ids(), [
-      ['app', 'service/app_db'],
-      ['web', 'network/web_net', 'service/web_api'],
+      ['Stack app', 'service/app_db'],
+      ['Stack web', 'network/web_net', 'service/web_api'],
       ['In no stack', 'secret/key', 'volume/n1/data'],
     ]);
     assert.deepEqual(
       ids({ ...ALL_CHANGES, by: 'kind' }).map(([title]) => title),
       ['Networks', 'Secrets', 'Services', 'Volumes'],
     );
-    assert.equal(kindTitle('policy'), 'Policies');
+    assert.equal(
+      groupsOf([change('policy/a')], { ...ALL_CHANGES, by: 'kind' })[0]?.title,
+      'Policies',
+    );
   });
 
   it('are filtered by any words and by what happens, with the counts of the whole group', () => {
-    assert.deepEqual(ids({ ...ALL_CHANGES, filter: 'NGINX engine' }), [['web', 'service/web_api']]);
-    assert.deepEqual(ids({ ...ALL_CHANGES, actions: ['conflict', 'create'] }), [
-      ['app', 'service/app_db'],
+    assert.deepEqual(ids({ ...ALL_CHANGES, filter: 'NGINX engine' }), [
+      ['Stack web', 'service/web_api'],
+    ]);
+    assert.deepEqual(ids({ ...ALL_CHANGES, statuses: ['conflict', 'create'] }), [
+      ['Stack app', 'service/app_db'],
       ['In no stack', 'volume/n1/data'],
     ]);
     assert.deepEqual(ids({ ...ALL_CHANGES, filter: 'nothing' }), []);
@@ -74,20 +79,21 @@ describe('The rows of a plan object by object', () => {
   });
 
   it('tell what may be accepted, also when it was', () => {
-    const expected = { code: 'imageMissing', text: CHANGES[2]?.reason, count: 1 };
-    assert.deepEqual(hindrances(CHANGES, {}), [{ ...expected, accepted: false }]);
-    assert.deepEqual(hindrances(CHANGES, { accept: ['imageMissing'] }), [
-      { ...expected, accepted: true },
-    ]);
-    const gone = hindrances([], { accept: ['imageMissing'] });
-    assert.deepEqual(gone, [
-      { code: 'imageMissing', text: 'imageMissing', count: 0, accepted: true },
+    const asked = (...given: Parameters<typeof acceptQuestions>) =>
+      acceptQuestions(...given).map(({ title, value }) => [title, value]);
+    const title =
+      'Continue despite: The image nginx:1 is not on this engine (1 object, imageMissing)';
+    const accept = ['imageMissing'];
+    assert.deepEqual(asked(CHANGES, {}), [[title, false]]);
+    assert.deepEqual(asked(CHANGES, { accept }), [[title, true]]);
+    assert.deepEqual(asked([], { accept }), [
+      ['Continue despite: imageMissing (0 objects, imageMissing)', true],
     ]);
   });
 
   it('are summed up in a sentence', () => {
     const told = verdict(itemisedPlan(CHANGES));
-    assert.match(told.text, /create 1 object\. 3 chosen objects can’t be restored/);
+    assert.match(told.text ?? '', /create 1 object\. 3 chosen objects can’t be restored/);
     const title = (...changes: ReturnType<typeof change>[]) => verdict(itemisedPlan(changes)).title;
     assert.equal(title(change('service/a', { action: 'leave' })), 'Nothing to do');
     assert.equal(title(change('service/a', { chosen: false })), 'Nothing is chosen');
@@ -98,22 +104,22 @@ describe('The rows of a plan object by object', () => {
   });
 
   it('are counted and filtered by what became of them, once that is known', () => {
-    const results = new Map([
-      ['service/app_db', { id: 'service/app_db', result: 'failed' as const }],
-      ['network/web_net', { id: 'network/web_net', result: 'left' as const }],
+    const results = withResults(CHANGES, [
+      { id: 'service/app_db', result: 'failed' },
+      { id: 'network/web_net', result: 'left' },
     ]);
     const told = (view: Partial<ChangesView>) =>
-      groupsOf(CHANGES, { ...ALL_CHANGES, ...view }, results).map(({ title, counts, changes }) => [
+      groupsOf(results, { ...ALL_CHANGES, ...view }).map(({ title, counts, changes }) => [
         title,
         counts,
         changes.length,
       ]);
     // What was filtered by before is void: it would hide a failure.
-    assert.deepEqual(told({ actions: ['conflict'] }), [
-      ['app', '1 failed', 1],
-      ['web', '1 unchanged', 2],
-      ['In no stack', 'not touched', 2],
+    assert.deepEqual(told({ statuses: ['conflict'] }), [
+      ['Stack app', '1 failed', 1],
+      ['Stack web', '2 unchanged', 2],
+      ['In no stack', '2 unchanged', 2],
     ]);
-    assert.deepEqual(told({ results: ['failed'] }), [['app', '1 failed', 1]]);
+    assert.deepEqual(told({ statuses: ['failed'] }), [['Stack app', '1 failed', 1]]);
   });
 });

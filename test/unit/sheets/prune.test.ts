@@ -2,16 +2,15 @@ import assert from 'node:assert/strict';
 import type { PruneItem, PrunePlan } from '../../../src/core/operations/prune';
 import type { RetentionStop } from '../../../src/core/retention/guards';
 import {
-  doneText,
-  goText,
-  goingOf,
-  itemName,
   named,
   narrowed,
-  nothingText,
-  planText,
-} from '../../../src/vscode/commands/pruneWords';
-import { timeText } from '../../../src/vscode/text';
+  pruneAmount,
+  pruneDocument,
+  prunedText,
+  pruneSummary,
+  toDelete,
+} from '../../../src/sheets/prune';
+import { timeText } from '../../../src/text/terminal';
 
 const STOP: RetentionStop = {
   code: 'newestUnverified',
@@ -36,33 +35,36 @@ function plan(items: PruneItem[], fields: Partial<PrunePlan> = {}): PrunePlan {
 
 const mixed = plan([item(4), item(3), item(2, goes), item(1, { ...goes, label: 'Before v2' })]);
 
+const summary = (of: PrunePlan) => pruneSummary(of, timeText);
+const planText = (of: PrunePlan) => pruneDocument(of, timeText);
+
 describe('The words of a prune', () => {
   it('name a backup by its label, else by its time', () => {
-    assert.equal(itemName(item(1, { label: 'Before v2' })), 'Before v2');
-    assert.equal(itemName(item(1)), timeText(item(1).created));
+    const [first, last] = [timeText(item(1).created), timeText(item(2).created)];
+    assert.equal(
+      summary(mixed),
+      `Pruning "prod" deletes 2 of 4 backups (3.00 kB): Before v2, ${first} to ${last}. It keeps 2 backups.`,
+    );
   });
 
   it('list what goes oldest first, as it is deleted', () => {
     assert.deepEqual(
-      goingOf(mixed).map(({ id }) => id),
+      toDelete(mixed).map(({ id }) => id),
       ['d1', 'd2'],
     );
     assert.equal(mixed.items[0]?.id, 'd4', 'the plan itself is turned round');
   });
 
   it('say why nothing goes', () => {
-    assert.equal(nothingText(mixed), undefined);
-    assert.equal(nothingText(plan([])), 'Cluster "prod" has no backups to prune.');
+    assert.doesNotMatch(summary(mixed), /Nothing/);
+    assert.equal(summary(plan([])), 'Cluster "prod" has no backups to prune.');
+    assert.equal(summary(plan([item(1)])), 'Nothing to prune: cluster "prod" keeps its 1 backup.');
     assert.equal(
-      nothingText(plan([item(1)])),
-      'Nothing to prune: the policy of cluster "prod" keeps its only backup.',
+      summary(plan([item(2), item(1)])),
+      'Nothing to prune: cluster "prod" keeps its 2 backups.',
     );
     assert.equal(
-      nothingText(plan([item(2), item(1)])),
-      'Nothing to prune: the policy of cluster "prod" keeps all 2 backups.',
-    );
-    assert.equal(
-      nothingText(plan([item(2), item(1)], { stopped: STOP })),
+      summary(plan([item(2), item(1)], { stopped: STOP })),
       'Pruning of cluster "prod" is paused. The newest backup was never checked. Verify it.',
     );
   });
@@ -70,7 +72,7 @@ describe('The words of a prune', () => {
   it('leave out what was unticked, and the bytes of it', () => {
     const less = narrowed(mixed, new Set(['d2']));
     assert.deepEqual(
-      goingOf(less).map(({ id }) => id),
+      toDelete(less).map(({ id }) => id),
       ['d2'],
     );
     assert.equal(less.frees, 2000);
@@ -84,19 +86,19 @@ describe('The words of a prune', () => {
   });
 
   it('tell what was deleted, or why nothing was', () => {
-    const removed = goingOf(mixed);
+    const removed = toDelete(mixed);
     assert.equal(
-      doneText('prod', { removed, frees: 3000 }),
+      prunedText('prod', { removed, frees: 3000 }),
       'Deleted 2 backups of cluster "prod" (3.00 kB).',
     );
     assert.equal(
-      doneText('prod', { removed: removed.slice(0, 1), frees: 1000 }),
+      prunedText('prod', { removed: removed.slice(0, 1), frees: 1000 }),
       'Deleted 1 backup of cluster "prod" (1.00 kB).',
     );
     const nothing = 'No backups of cluster "prod" were deleted: the policy now keeps all of them.';
-    assert.equal(doneText('prod', { removed: [], frees: 0 }), nothing);
+    assert.equal(prunedText('prod', { removed: [], frees: 0 }), nothing);
     assert.equal(
-      doneText('prod', { removed: [], frees: 0, stopped: STOP }),
+      prunedText('prod', { removed: [], frees: 0, stopped: STOP }),
       `${nothing} The newest backup was never checked. Verify it.`,
     );
   });
@@ -104,19 +106,16 @@ describe('The words of a prune', () => {
   it('name what lies on a platform as it is named there, and tell no size that is not known', () => {
     const there = [item(2), item(1, goes)].map((one) => ({ ...one, bytes: 0, created: '' }));
     const known = named(plan(there));
-    assert.equal(goText(known), '1 of 2 backups');
-    assert.equal(goText(mixed), '2 of 4 backups, 3.00 kB');
-    assert.deepEqual(goingOf(known).map(itemName), ['d1.snap']);
-    const [, , summary, , , , last] = planText(known).split('\n');
-    assert.match(summary ?? '', /: 1 of 2 backups\.$/);
-    assert.match(last ?? '', /^delete +d1\.snap +older than the newest 2 of 1d$/);
-    assert.match(nothingText(named(plan([item(1)])), true) ?? '', /^Nothing to prune: .*"prod"/);
-    assert.equal(
-      nothingText(plan([]), true),
-      'The platform of cluster "prod" has no backups to prune.',
+    assert.equal(pruneAmount(known), '1 of 2 backups');
+    assert.equal(pruneAmount(mixed), '2 of 4 backups (3.00 kB)');
+    assert.match(summary(known), / 1 of 2 backups: d1\.snap\. /);
+    assert.match(
+      planText(known),
+      /^d1 +- +- +DELETE +- +older than the newest 2 of 1d \(d1\.snap\)$/m,
     );
+    assert.match(summary(named(plan([item(1)]))), /^Nothing to prune: .*"prod"/);
     assert.equal(
-      doneText('prod', { removed: goingOf(known), frees: 0 }),
+      prunedText('prod', { removed: toDelete(known), frees: 0 }),
       'Deleted 1 backup of cluster "prod".',
     );
   });
@@ -124,27 +123,28 @@ describe('The words of a prune', () => {
   it('write the plan as a table, its columns one below the other', () => {
     const lines = planText(mixed).split('\n');
     assert.ok(lines[0]?.includes(timeText(mixed.at)));
-    assert.match(lines[2] ?? '', /: 2 of 4 backups, 3\.00 kB\.$/);
+    assert.match(lines[2] ?? '', / 2 of 4 backups \(3\.00 kB\)/);
     const rows = lines.slice(4, -1);
     assert.equal(rows.length, 5);
-    assert.match(rows[0] ?? '', /^ +Created +Size +Label +Why$/);
+    assert.match(rows[0] ?? '', /^ID +Created +Size +Prune +Kept by +Why$/);
     assert.deepEqual(rows[4]?.split(/ {2,}/), [
-      'delete',
+      'd1',
       timeText(item(1).created),
       '1.00 kB',
-      'Before v2',
-      goes.why,
+      'DELETE',
+      '-',
+      `${goes.why} (Before v2)`,
     ]);
     const why = rows[0]?.indexOf('Why') ?? -1;
     assert.deepEqual(
       rows.slice(1).map((row) => row.slice(why)),
-      ['held by 1d', 'held by 1d', goes.why, goes.why],
+      ['held by 1d', 'held by 1d', goes.why, `${goes.why} (Before v2)`],
     );
     assert.ok(rows.every((row) => row === row.trimEnd()));
-    assert.ok(!planText(mixed).includes('Pruning is paused'));
+    assert.ok(!planText(mixed).includes('is paused'));
     const stopped = planText(plan([item(1)], { stopped: STOP }));
-    assert.match(stopped, /^Pruning is paused: The newest backup was never checked\. Verify it/m);
-    assert.match(stopped, /: 0 of 1 backup, 0 B\.$/m);
+    assert.match(stopped, /is paused\. The newest backup was never checked\. Verify it/m);
+    assert.doesNotMatch(stopped, /DELETE/);
   });
 
   it('write a table of more rows than a call takes arguments', () => {

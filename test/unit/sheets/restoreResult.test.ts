@@ -1,18 +1,17 @@
 import assert from 'node:assert/strict';
 import type { RestorePlan } from '../../../src/core/plan';
 import type { RestoreCheck } from '../../../src/core/ports';
-import { confirmation, outcomeText } from '../../../src/vscode/commands/restoreWords';
+import { checksText, restoreConfirmation } from '../../../src/sheets/restore';
 import { itemisedPlan } from '../../support/plans';
 
 const { changes: _, ...itemised } = itemisedPlan([]);
 const whole = (more: Partial<RestorePlan> = {}): RestorePlan => ({ ...itemised, ...more });
 const content = { ...itemised.content, counts: { KVS: 40, Volume: 12 } };
-const told = (...checks: RestoreCheck[]) =>
-  outcomeText({ checks }, whole({ content }), '3 s').replace('Restored prod in 3 s. ', '');
+const told = (...checks: RestoreCheck[]) => checksText(whole({ content }), { checks });
 
 describe('Words of a whole restore', () => {
   it('name in the last question what is taken away first, with nothing said twice', () => {
-    const { message, detail, accept } = confirmation(
+    const { question, losses, warnings, accept } = restoreConfirmation(
       whole({
         items: [
           {
@@ -25,9 +24,9 @@ describe('Words of a whole restore', () => {
         ],
       }),
     );
-    assert.equal(message, 'Replace everything in cluster "prod"?');
+    assert.equal(question, 'Replace everything in cluster "prod"?');
     assert.equal(accept, 'Restore prod');
-    const lines = (detail ?? '').split('\n');
+    const lines = [...losses, ...warnings];
     assert.deepEqual(lines.slice(0, 2), [
       'A safety backup is made first.',
       'MKE 3.8.1 is uninstalled before the restore.',

@@ -1,16 +1,17 @@
 import assert from 'node:assert/strict';
 import { change, itemisedPlan } from '../../support/plans';
-import type { RestorePlan, RestorePlanItem } from '../../../src/core/plan';
-import { orderedRows, outcome, rowChange, rowName, verdict } from '../../../src/webview/plan/words';
-import { orderedItems } from '../../../src/webview/shared/planLines';
+import type { RestorePlan, PlanLine } from '../../../src/core/plan';
+import { listed } from '../../../src/core/sheet';
+import { planNotices } from '../../../src/sheets/planLines';
+import { replacedSheet, restoreVerdict as verdict } from '../../../src/sheets/restore';
 
-const item = (severity: RestorePlanItem['severity'], code: string): RestorePlanItem => ({
+const item = (severity: PlanLine['severity'], code: string): PlanLine => ({
   severity,
   code,
   title: code,
 });
 
-function plan(items: RestorePlanItem[]): RestorePlan {
+function plan(items: PlanLine[]): RestorePlan {
   return {
     cluster: 'prod',
     system: 'consul',
@@ -34,7 +35,7 @@ function plan(items: RestorePlanItem[]): RestorePlan {
   };
 }
 
-describe('A restore plan on its page', () => {
+describe('A restore plan', () => {
   it('puts what blocks first, then warnings, each in the order given', () => {
     const items = [
       item('info', 'a'),
@@ -43,7 +44,7 @@ describe('A restore plan on its page', () => {
       item('warning', 'd'),
     ];
     assert.deepEqual(
-      orderedItems(items).map((i) => i.code),
+      planNotices(items).map((i) => i.code),
       ['c', 'b', 'd', 'a'],
     );
   });
@@ -51,7 +52,7 @@ describe('A restore plan on its page', () => {
   it('says in one sentence whether it can be done', () => {
     assert.equal(verdict(plan([item('info', 'a')])).tone, 'good');
     const warned = verdict(plan([item('warning', 'a'), item('warning', 'b')]));
-    assert.deepEqual([warned.tone, warned.title], ['notice', 'Possible, with 2 warnings']);
+    assert.deepEqual([warned.tone, warned.title], ['warning', 'Possible, with 2 warnings']);
     const blocked = verdict(plan([item('warning', 'a'), item('blocker', 'b')]));
     assert.deepEqual([blocked.tone, blocked.title], ['bad', 'This restore is not possible']);
   });
@@ -67,34 +68,28 @@ describe('A restore plan on its page', () => {
   it('never calls a plan ready that leaves out chosen objects', () => {
     for (const action of ['conflict', 'cannot'] as const) {
       const told = verdict(itemisedPlan([change('config/a'), change('config/b', { action })]));
-      assert.deepEqual([told.tone, told.title], ['notice', 'Possible, except for 1 object']);
-      assert.doesNotMatch(told.text, /no blockers/);
+      assert.deepEqual([told.tone, told.title], ['warning', 'Possible, except for 1 object']);
+      assert.doesNotMatch(told.text ?? '', /no blockers/);
     }
     assert.equal(verdict(itemisedPlan([change('config/a')])).title, 'Ready to restore');
   });
 
-  it('tells in words what changes', () => {
-    assert.equal(rowChange({ name: 'KVS', now: 1, after: 1 }), 'same');
-    assert.equal(rowChange({ name: 'KVS', now: 1, after: 2 }), 'more');
-    assert.equal(rowChange({ name: 'KVS', now: 3, after: 2 }), 'fewer');
-    assert.equal(rowChange({ name: 'KVS', now: undefined, after: 2 }), 'unknown');
-    assert.deepEqual([rowName('KVS'), rowName('Txn')], ['Keys', 'Txn']);
-  });
-
-  it('puts the largest change first', () => {
-    const rows = [
+  it('says in words what changes, with the largest change first', () => {
+    const comparison = [
       { name: 'Node', now: 1, after: 1 },
-      { name: 'KVS', now: 10, after: 9 },
+      { name: 'KVS', now: 9, after: 10 },
+      { name: 'Txn', now: undefined, after: 2 },
       { name: 'Session', now: 40, after: 0 },
     ];
+    const [table] = listed(replacedSheet({ ...plan([]), comparison }).tables);
     assert.deepEqual(
-      orderedRows(rows).map((r) => r.name),
-      ['Session', 'KVS', 'Node'],
+      table?.rows.map(({ cells }) => cells),
+      [
+        ['Sessions (Session)', 40, 0, { text: '40 fewer', value: -40 }],
+        ['Txn', 'not known', 2, ''],
+        ['Keys (KVS)', 9, 10, { text: '1 more', value: 1 }],
+        ['Nodes (Node)', 1, 1, { text: 'same number', value: 0 }],
+      ],
     );
-  });
-
-  it('tells the outcome in the caller’s words where there are any', () => {
-    assert.match(outcome({ kind: 'running' }).text, /notification/);
-    assert.equal(outcome({ kind: 'done', message: 'In 3 s.' }).text, 'In 3 s.');
   });
 });

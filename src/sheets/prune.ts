@@ -1,0 +1,91 @@
+import type { PruneItem, PrunePlan, PruneResult } from '../core/operations/prune';
+import { listed } from '../core/sheet';
+import type { Table } from '../core/sheet';
+import { bytesText, counted } from '../text/figures';
+import { table } from '../text/terminal';
+
+/** The terminal shows times in UTC, the editor in the local zone. */
+type TimeText = (iso: string) => string;
+
+/** Oldest first, as they are deleted. */
+export function toDelete({ items }: PrunePlan): PruneItem[] {
+  return items.filter(({ keep }) => !keep).reverse();
+}
+
+/** The plan without what the person wants to keep this time. */
+export function narrowed(plan: PrunePlan, chosen: ReadonlySet<string>): PrunePlan {
+  const items = plan.items.map((item) =>
+    item.keep || chosen.has(item.id) ? item : { ...item, keep: true, why: 'you chose to keep it' },
+  );
+  const frees = items.reduce((sum, { keep, bytes }) => sum + (keep ? 0 : bytes), 0);
+  return { ...plan, items, frees };
+}
+
+/** Backups on a platform are known by their names. */
+export function named(plan: PrunePlan): PrunePlan {
+  return { ...plan, items: plan.items.map((item) => ({ ...item, label: item.file })) };
+}
+
+/** Some platforms report no sizes. */
+const withSize = (text: string, bytes: number) => (bytes ? `${text} (${bytesText(bytes)})` : text);
+
+/** `2 of 14 backups (3 MB)`. */
+export function pruneAmount(plan: PrunePlan): string {
+  return withSize(
+    `${toDelete(plan).length} of ${counted(plan.items.length, 'backup')}`,
+    plan.frees,
+  );
+}
+
+/** What a prune would delete, or why it would delete nothing. */
+export function pruneSummary(plan: PrunePlan, timeText: TimeText): string {
+  const { cluster, items, stopped, lastGood } = plan;
+  if (stopped) return `Pruning of cluster "${cluster}" is paused. ${stopped.text} ${stopped.next}`;
+  if (items.length === 0) return `Cluster "${cluster}" has no backups to prune.`;
+  const deleted = toDelete(plan);
+  const kept = counted(items.length - deleted.length, 'backup');
+  if (deleted.length === 0) return `Nothing to prune: cluster "${cluster}" keeps its ${kept}.`;
+  const ends = new Set(listed([deleted[0], deleted.at(-1)]));
+  const span = [...ends].map(({ label, created }) =>
+    listed([label, !!created && timeText(created)]).join(', '),
+  );
+  const good = lastGood
+    ? ` That includes the newest backup that can be restored, made ${timeText(lastGood)}.`
+    : '';
+  return `Pruning "${cluster}" deletes ${pruneAmount(plan)}: ${span.join(' to ')}. It keeps ${kept}.${good}`;
+}
+
+/** Every backup of a cluster: whether it is kept, and why. */
+export function pruneTable({ cluster, at, items }: PrunePlan, timeText: TimeText) {
+  return {
+    id: 'prune',
+    title: `Prune plan of cluster "${cluster}", made ${timeText(at)}`,
+    noun: ['backup', 'backups'],
+    columns: ['ID', 'Created', 'Size', 'Prune', 'Kept by', 'Why'].map((title) => ({ title })),
+    rows: items.map(({ id, created, bytes, label, keep, holds, why }) => ({
+      cells: [
+        id,
+        created ? timeText(created) : '-',
+        bytes ? bytesText(bytes) : '-',
+        keep ? 'keep' : 'DELETE',
+        holds.join(', ') || '-',
+        label === undefined ? why : `${why} (${label})`,
+      ],
+    })),
+  } satisfies Table;
+}
+
+/** What a prune has done. */
+export function prunedText(cluster: string, { removed, frees, stopped }: PruneResult): string {
+  const why = stopped === undefined ? '' : ` ${stopped.text} ${stopped.next}`;
+  return removed.length === 0
+    ? `No backups of cluster "${cluster}" were deleted: the policy now keeps all of them.${why}`
+    : `${withSize(`Deleted ${counted(removed.length, 'backup')} of cluster "${cluster}"`, frees)}.`;
+}
+
+/** The whole plan as a text document for the editor. */
+export function pruneDocument(plan: PrunePlan, timeText: TimeText): string {
+  const { title, columns, rows } = pruneTable(plan, timeText);
+  const cells = rows.map((row) => row.cells);
+  return [title, pruneSummary(plan, timeText), table(columns, cells)].join('\n\n');
+}

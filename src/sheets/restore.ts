@@ -1,0 +1,363 @@
+import type { ChangeResult, HostedBackup, RestoreChoices } from '../core/model';
+import type { RestoreResult } from '../core/operations/itemisedRestore';
+import { isHosted } from '../core/plan';
+import type { AnyPlan, PlanLine, RestoreComparison, RestorePlan } from '../core/plan';
+import type { RestoreCheck } from '../core/ports';
+import { countActions, destructiveChanges, destructiveLines } from '../core/restoreChoices';
+import { listed } from '../core/sheet';
+import type { Fact, List, Notice, Sheet, Table, Tone } from '../core/sheet';
+import { shellWord } from '../text/escape';
+import { ageText, bytesText, counted, countText, firstNames, pluralOf } from '../text/figures';
+import { holdsText } from '../text/terminal';
+import { changeSections, countsText, resultsSection } from './changes';
+import { hostedFacts } from './hosted';
+import { planNotice, planNotices } from './planLines';
+
+const notice = (tone: Tone, title: string, text?: string): Notice => ({ tone, title, text });
+
+/** What a restore would do. */
+export function restoreSheet(plan: AnyPlan): Sheet {
+  const replaced = replacedSheet(plan);
+  return {
+    title: `Restore plan: ${plan.cluster}`,
+    verdict: restoreVerdict(plan),
+    facts: restoreFacts(plan),
+    tables: replaced.tables,
+    sections: plan.changes ? changeSections(plan.changes, plan.choices) : replaced.sections,
+    notices: [...restoreNotices(plan), plan.possible && { ...safetyNotice(plan), text: undefined }],
+  };
+}
+
+export function restoreFacts(plan: AnyPlan): Fact[] {
+  if (isHosted(plan))
+    return [['Backup', `${plan.source}, on the platform`], ...mainHostedFacts(plan.backup)];
+  const { identity, stats, counts, totalSize, contentBytes } = plan.content;
+  const records = stats.reduce((sum, { count }) => sum + count, 0);
+  const size = bytesText(totalSize);
+  return [
+    ['Backup', plan.source],
+    ['ID', plan.backupId, { as: 'code' }],
+    plan.contentTime ? ['Made', plan.contentTime, { as: 'time' }] : ['Made', 'unknown'],
+    ['Size', bytesText(contentBytes || totalSize)],
+    // A format without records has counts of its own.
+    [
+      'Content',
+      records ? `${size} in ${counted(records, 'record')}` : holdsText(undefined, counts),
+    ],
+    ['Index', identity.index],
+    ['Cluster index', plan.current.index],
+    ['Objects', plan.changes && countsText(plan.changes)],
+  ];
+}
+
+/** Enough to recognise a backup on a platform, and few enough for a dialog. */
+export function mainHostedFacts(backup: HostedBackup): Fact[] {
+  const names = ['ID', 'Group', 'State', 'Created', 'Size', 'Origin', 'Location'];
+  return hostedFacts(backup, {}, new Date()).filter(([name]) => names.includes(name));
+}
+
+/** The lines of the plan, each with its questions and with what it leaves for another restore. */
+export function restoreNotices(
+  plan: AnyPlan,
+  choices: RestoreChoices = plan.choices ?? {},
+): Notice[] {
+  return planNotices(plan.items, (line) => {
+    const answers = { ...choices.answers };
+    // On a platform, the proposed answer applies until another one is given.
+    for (const { answer, value, action } of line.questions ?? []) {
+      if (isHosted(plan) && value && !action) answers[answer] ??= value;
+    }
+    return { ...planNotice(line, { ...choices, answers }), actions: [nextRestore(plan, line)] };
+  });
+}
+
+function nextRestore(plan: AnyPlan, line: PlanLine) {
+  if (line.afterwards === undefined || isHosted(plan)) return undefined;
+  const { only, action: title } = line.afterwards;
+  const flags = only.map(({ kind, name }) => `--only ${shellWord(`${kind}/${name}`)}`).join(' ');
+  const command = `cluster-backup restore ${plan.backupId ?? 'FILE'} --to ${plan.cluster} ${flags}`;
+  return { id: 'afterwards', on: String(plan.items.indexOf(line)), title, command };
+}
+
+/** Whether a restore has been done already: every chosen object is there and the same. */
+export function nothingToDo({ changes = [], items }: AnyPlan): boolean {
+  const chosen = changes.filter((change) => change.chosen);
+  if (chosen.length === 0 || items.some(({ severity }) => severity === 'blocker')) return false;
+  return chosen.every(({ action }) => action === 'leave');
+}
+
+export function restoreVerdict(plan: AnyPlan): Notice {
+  const { changes = [], items } = plan;
+  const count = (wanted: string) => items.filter(({ severity }) => severity === wanted).length;
+  const { conflict, cannot } = countActions(changes);
+  const seeList = 'The list shows the reason and your options for each object.';
+  if (!plan.possible) {
+    const blockers = `The plan has ${counted(count('blocker'), 'blocker')}.`;
+    const differ = `${counted(conflict, 'object differs', 'objects differ')} from the backup`;
+    if (count('blocker') || !plan.changes)
+      return notice('bad', 'This restore is not possible', blockers);
+    if (conflict > 0) return notice('info', differ, 'Choose what to replace.');
+    if (cannot > 0) return notice('bad', 'None of the chosen objects can be restored', seeList);
+    return nothingToDo(plan)
+      ? notice('good', 'Nothing to do', 'Everything you chose already matches the backup.')
+      : notice('info', 'Nothing is chosen', 'Choose what to restore.');
+  }
+  const [lost, left] = [destructiveChanges(changes).length, conflict + cannot];
+  const effects = listed([
+    plan.changes && effectText(plan),
+    lost > 0 && `${counted(lost, 'object')} will lose existing data.`,
+    left > 0 &&
+      `${counted(left, 'chosen object')} can’t be restored until you resolve a conflict or blocker.`,
+  ]);
+  const verdict = (tone: Tone, title: string, end: string) =>
+    notice(tone, title, [...effects, end].join(' '));
+  if (count('warning') > 0) {
+    const advice = `Read ${count('warning') === 1 ? 'it' : 'them'} before you go on.`;
+    return verdict('warning', `Possible, with ${counted(count('warning'), 'warning')}`, advice);
+  }
+  if (left > 0)
+    return verdict('warning', `Possible, except for ${counted(left, 'object')}`, seeList);
+  const ready = isHosted(plan) ? 'The platform can restore this backup.' : 'The backup is intact.';
+  return verdict('good', 'Ready to restore', `${ready} There are no blockers.`);
+}
+
+function effectText({ changes = [] }: AnyPlan): string {
+  const { create, update } = countActions(changes);
+  const part = (verb: string, count: number) => count > 0 && `${verb} ${counted(count, 'object')}`;
+  return `This restore will ${listed([part('create', create), part('change', update)]).join(' and ')}.`;
+}
+
+function safetyNotice(plan: AnyPlan): Notice {
+  const { safetyBackup, noSafetyBackup = 'You can’t undo the restore.', changes } = plan;
+  if (!safetyBackup || plan.noSafetyBackup) {
+    return { tone: 'warning', badge: 'Warning', title: `No safety backup: ${noSafetyBackup}` };
+  }
+  const title = isHosted(plan)
+    ? 'The platform makes a safety backup first.'
+    : `A safety backup${changes ? ' of the objects to change' : ''} is made first.`;
+  const text =
+    'Nothing is changed until it is complete, so that you can return to the current state.';
+  return { tone: 'info', icon: 'shield', title, text };
+}
+
+const STEPS = {
+  hosted: {
+    'Restore by the platform':
+      'This page follows the restore until it ends. Once it has started, the platform continues even if you cancel here.',
+  },
+  whole: {
+    Restore:
+      'The backup is verified again while it is sent. The last part is sent only if the backup is intact.',
+    Check: 'After the restore, the cluster must respond and match the backup.',
+  },
+  objects: {
+    'Restore, object by object':
+      'Objects are restored in the order of their dependencies. Objects that are not chosen stay unchanged. If something fails, restore again to complete the rest.',
+    Check: 'After the restore, each object is compared with the backup.',
+  },
+};
+
+/** What is done after the confirmation, in order. */
+export function restoreSteps(plan: AnyPlan): List<Notice> {
+  const { asksForSecret: asks, items, changes } = plan;
+  const steps = STEPS[isHosted(plan) ? 'hosted' : changes ? 'objects' : 'whole'];
+  return [
+    asks && {
+      tone: 'info',
+      title: `You will be asked for a ${asks.field} to check the restore with`,
+      text: `${asks.reason}. Have one ready from the time of the backup.`,
+    },
+    safetyNotice(plan),
+    ...destructiveLines(items).map(({ title, detail }) => notice('warning', title, detail)),
+    ...Object.entries(steps).map(([title, text]) => notice('info', title, text)),
+  ];
+}
+
+const RECORD_NAMES: Readonly<Record<string, string>> = {
+  KVS: 'Keys',
+  Service: 'Service instances',
+  ServiceName: 'Services',
+  Node: 'Nodes',
+  Check: 'Health checks',
+  Session: 'Sessions',
+  ACLToken: 'ACL tokens',
+  ACLPolicy: 'ACL policies',
+  ACLRole: 'ACL roles',
+  PreparedQuery: 'Prepared queries',
+  ConfigEntry: 'Config entries',
+  Intention: 'Intentions',
+  Peering: 'Peerings',
+  ConnectCA: 'CA roots',
+  Volume: 'Volumes',
+};
+
+function countsTable(
+  title: string,
+  [first = '', ...figures]: string[],
+  rows: Table['rows'],
+): Table {
+  const columns = figures.map((name) => ({ title: name, figures: 'count' as const }));
+  return {
+    id: 'counts',
+    title,
+    noun: ['type', 'types'],
+    columns: [{ title: first }, ...columns],
+    rows,
+  };
+}
+
+/** What the cluster contains against what the backup brings, largest change first. */
+export function replacedSheet(plan: AnyPlan, isDone = false): Pick<Sheet, 'sections' | 'tables'> {
+  if (isHosted(plan) || plan.changes) return {};
+  const growth = ({ now = 0, after }: RestoreComparison) => after - now;
+  const sorted = plan.comparison.toSorted((a, b) => Math.abs(growth(b)) - Math.abs(growth(a)));
+  const rows = sorted.map((row) => {
+    const [{ name, now, after }, value] = [row, growth(row)];
+    const text = value
+      ? `${countText(Math.abs(value))} ${value > 0 ? 'more' : 'fewer'}`
+      : 'same number';
+    const what = RECORD_NAMES[name] ? `${RECORD_NAMES[name]} (${name})` : name;
+    return { cells: [what, now ?? 'not known', after, now === undefined ? '' : { text, value }] };
+  });
+  const [be, before] = isDone ? ['was', 'Before'] : ['will be', 'Now'];
+  const uncounted = rows.length === 0 ? ' The current contents could not be counted.' : '';
+  const text = `Everything in "${plan.cluster}" ${be} replaced with the backup, even where the numbers are the same. Anything written since the backup was made ${be} lost.${uncounted}`;
+  return {
+    sections: [
+      { id: 'comparison', title: `What ${be} replaced`, text, facts: differenceFacts(plan) },
+    ],
+    tables: [rows.length > 0 && countsTable('Contents', ['What', before, 'After', 'Change'], rows)],
+  };
+}
+
+/** `[['Created', '1 key, 2 policies'], ['Changed', '1 key']]`. */
+function differenceFacts({ differences, comparedWith }: RestorePlan): Fact[] | undefined {
+  if (differences === undefined) return undefined;
+  const [created, deleted, changed] = (['added', 'removed', 'changed'] as const).map((change) =>
+    Object.entries(differences)
+      .flatMap(([kind, { [change]: count }]) => (count ? counted(count, kind, pluralOf(kind)) : []))
+      .join(', '),
+  );
+  const same = `nothing: ${comparedWith ? 'that backup' : 'the cluster'} already matches`;
+  const newest = comparedWith && `the newest backup, made ${ageText(comparedWith)}`;
+  return [
+    ['Compared with', newest, { detail: "the contents of the cluster can't be read" }],
+    ['Created', created],
+    ['Deleted', deleted],
+    ['Changed', created || deleted || changed ? changed : same],
+  ];
+}
+
+/** The last question before a restore. `losses` are repeated even directly below the plan. */
+export function restoreConfirmation(plan: AnyPlan) {
+  const { cluster, changes, items, source } = plan;
+  const lost = destructiveChanges(changes ?? []).map(({ id, target }) =>
+    listed([id, target]).join(' as '),
+  );
+  const data = lost.length
+    ? `Existing data will be lost from: ${firstNames(lost, 8)}.`
+    : 'No existing data will be lost.';
+  const warnings = items.filter((line) => line.severity === 'warning' && !line.destructive);
+  return {
+    question: isHosted(plan)
+      ? `Restore ${source} on the platform of cluster "${cluster}"?`
+      : changes
+        ? `Restore into cluster "${cluster}"? ${effectText(plan)}`
+        : `Replace everything in cluster "${cluster}"?`,
+    accept: `Restore ${cluster}`,
+    losses: listed([
+      safetyNotice(plan).title,
+      // Only these lines say what a platform replaces.
+      ...destructiveLines(items).map(({ title, detail }) =>
+        listed([`${title}.`, isHosted(plan) && detail]).join(' '),
+      ),
+      changes && `${data} All other objects stay unchanged.`,
+    ]),
+    facts: [...restoreFacts(plan), ...(isHosted(plan) ? answerFacts(plan) : changedFacts(plan))],
+    warnings: warnings.map(({ title }) => `Warning: ${title}.`),
+  };
+}
+
+function changedFacts(plan: RestorePlan): Fact[] {
+  const fact = ({ name, now, after }: RestoreComparison) =>
+    [name, now !== after && `${now ?? 'unknown'} now, ${after} afterwards`] as const;
+  return differenceFacts(plan) ?? plan.comparison.map(fact);
+}
+
+function answerFacts(plan: AnyPlan): Fact[] {
+  return Object.entries(plan.choices?.answers ?? {}).map((answer) => answerFact(plan, answer));
+}
+
+/** An answer in words. @param titles as `Capabilities.answers`, for questions that the plan no longer asks */
+export function answerFact(
+  { items }: AnyPlan,
+  [key, value]: [string, string],
+  titles: Readonly<Record<string, string>> = {},
+): [string, string] {
+  const question = items
+    .flatMap((line) => line.questions ?? [])
+    .find(({ answer }) => answer === key);
+  const [kind = '', name] = key.split(/(?<=^[^:]*:)/);
+  const title = titles[kind] ? listed([titles[kind], name]).join(' ') : (question?.title ?? key);
+  const option = question?.action
+    ? undefined
+    : question?.options?.find((one) => one.value === value);
+  return [title.replace(/[?:]$/, ''), option?.label ?? value];
+}
+
+/** What a restore has done, even if it failed, and what is left for other restores. */
+export function resultSheet(
+  plan: AnyPlan,
+  changes?: ChangeResult[],
+  checks: RestoreCheck[] = [],
+): Partial<Sheet> {
+  const rows = checks.map((one) => ({
+    cells: [one.name, one.expected, one.found ?? 'not counted'],
+  }));
+  return {
+    tables: [countsTable('', ['Checked', 'Expected', 'Found'], rows)],
+    sections: [changes && resultsSection(changes)],
+    notices: plan.items.map(
+      (line) =>
+        line.afterwards && { tone: 'info', title: line.title, actions: [nextRestore(plan, line)] },
+    ),
+  };
+}
+
+/** @param took `3 seconds` */
+export function restoredNotice(
+  plan: AnyPlan,
+  { safetyBackup }: RestoreResult,
+  took?: string,
+): Notice {
+  const title = `Restored "${plan.cluster}" from ${plan.source}${took ? ` in ${took}` : ''}.`;
+  const where = isHosted(plan) ? ' on the platform' : '';
+  return notice(
+    'good',
+    title,
+    safetyBackup && `The previous state is in safety backup ${safetyBackup}${where}.`,
+  );
+}
+
+/** The checks after a restore as sentences, for a notification. */
+export function checksText(plan: AnyPlan, { changes, checks }: RestoreResult): string {
+  if (isHosted(plan)) return 'The platform reports success.';
+  const select = (isCount: boolean, isFound: boolean) =>
+    checks.filter(
+      (c) => c.name in plan.content.counts === isCount && (c.found !== undefined) === isFound,
+    );
+  const names = (title: string, list: RestoreCheck[]) =>
+    list.length > 0 && `${title}: ${list.map(({ name }) => name).join(', ')}.`;
+  const counts = select(true, true).map(({ name, expected }) => `${name} ${expected}`);
+  const whole = [
+    `The cluster responds${counts.length ? ` and matches the snapshot: ${counts.join(', ')}` : ''}.`,
+    ...select(false, true).map(
+      (c) => !!(c.expected || c.found) && `${c.name}: ${c.found} of ${c.expected}.`,
+    ),
+  ];
+  return listed([
+    ...(changes ? [`Of ${counted(changes.length, 'object')}: ${countsText(changes)}.`] : whole),
+    names('Could not be compared', select(true, false)),
+    names('Not checked', select(false, false)),
+  ]).join(' ');
+}

@@ -1,0 +1,234 @@
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { isActive, nameProblem, selectorOf, withName } from '../../core/restoreChoices';
+import * as objects from '../../sheets/changes';
+import type { Change, Status } from '../../sheets/changes';
+import { secretQuestion } from '../../sheets/planLines';
+import { pageText } from '../../text/escape';
+import { bytesText, counted } from '../../text/figures';
+import {
+  Button,
+  Checkbox,
+  Icon,
+  Lines,
+  Region,
+  SearchField,
+  Select,
+  TextField,
+} from '../components/controls';
+import { useSaved } from '../components/page';
+import { questionField } from '../components/sheet';
+import type { PlanState } from './planState';
+
+/** Rows that are added in one frame, so that the page responds while thousands are drawn. */
+const ROWS_AT_ONCE = 250;
+const GROUPINGS = [
+  { value: 'group', label: 'Stack' },
+  { value: 'kind', label: 'Kind' },
+] as const;
+
+/** Every object of a backup, and what happens to it. */
+export function Changes(props: { state: PlanState; changes: Change[]; isOver: boolean }) {
+  const { state, changes, isOver } = props;
+  const [view, saveView] = useSaved(`view.${state.shown.series}`, objects.ALL_CHANGES);
+  const [limit, setLimit] = useState(ROWS_AT_ONCE);
+  const groups = useMemo(() => objects.groupsOf(changes, view), [changes, view]);
+  const shown = groups.flatMap((group) => group.changes);
+  const drawn = new Set(shown.slice(0, limit));
+  useEffect(() => (limit < shown.length ? setLimit(limit + ROWS_AT_ONCE) : undefined));
+  const setView = (change: Partial<typeof view>) => {
+    saveView({ ...view, ...change });
+    setLimit(ROWS_AT_ONCE);
+  };
+  const statusFilter = ([status, text]: [Status, string]) => {
+    const isOn = view.statuses.includes(status);
+    const statuses = isOn ? view.statuses.filter((s) => s !== status) : [...view.statuses, status];
+    return (
+      <button key={status} class="button" aria-pressed={isOn} onClick={() => setView({ statuses })}>
+        <Icon name={objects.STATUSES[status].icon} /> {text}
+      </button>
+    );
+  };
+  const groupRows = ({ title, counts, changes: own }: (typeof groups)[number]) => (
+    <tbody key={title}>
+      <tr class="group">
+        <th scope="rowgroup" colSpan={4}>
+          <Choose state={state} changes={own} name={title} detail={counts} />
+        </th>
+      </tr>
+      {own.map(
+        (change) =>
+          drawn.has(change) && <CachedRow key={change.id} {...{ state, change }} by={view.by} />,
+      )}
+    </tbody>
+  );
+  const title = isOver ? 'Result for each object' : 'What happens to each object';
+  return (
+    <Region id="changes" title={title} aside={`${objects.countsText(changes)}.`}>
+      <div class="actions" role="group" aria-label="Which objects">
+        <SearchField
+          label="Filter"
+          placeholder="Name, kind, stack, reason"
+          value={view.filter}
+          onChange={(filter) => setView({ filter })}
+        />
+        <Select
+          label="Group by"
+          value={view.by}
+          options={GROUPINGS}
+          onChange={(by) => setView({ by })}
+        />
+      </div>
+      <div class="actions" role="group" aria-label="Show only">
+        Show only {objects.statusCounts(changes).map(statusFilter)}
+      </div>
+      {state.open && (
+        <div class="actions">
+          {shown.filter(state.isChosen).length} of {counted(shown.length, 'object')} chosen
+          <Button title="Choose All Shown" onClick={() => state.choose(shown, true)} />
+          <Button title="Choose None" onClick={() => state.choose(shown, false)} />
+        </div>
+      )}
+      <table class="data changes" aria-label={title} aria-busy={state.busy || limit < shown.length}>
+        <thead>
+          <tr>
+            <th>Object</th>
+            <th>{isOver ? 'Result' : 'What happens'}</th>
+            <th>{isOver ? 'Why' : 'Reason and options'}</th>
+            <th class="number">Size</th>
+          </tr>
+        </thead>
+        {groups.filter((group) => group.changes.some((one) => drawn.has(one))).map(groupRows)}
+      </table>
+      {shown.length === 0 && <p class="muted">No matches. Clear the filter to see all objects.</p>}
+    </Region>
+  );
+}
+
+function Choose(props: { state: PlanState; changes: Change[]; name: string; detail: string }) {
+  const { state, changes, name, detail } = props;
+  const all = changes.every(state.isChosen);
+  return (
+    <Checkbox
+      label={[pageText(name), <span class="second">{pageText(detail)}</span>]}
+      value={all}
+      mixed={!all && changes.some(state.isChosen)}
+      disabled={!state.open}
+      onChange={(chosen) => state.choose(changes, chosen)}
+    />
+  );
+}
+
+interface RowProps {
+  state: PlanState;
+  change: Change;
+  by?: 'group' | 'kind';
+}
+
+/** Each plan brings new objects, so they are compared by content. */
+function CachedRow(props: RowProps) {
+  const { state, change, by } = props;
+  const { conflict, conflicts, rename } = state.choices;
+  const content = useMemo(() => JSON.stringify(change), [change]);
+  const choices = [state.isChosen(change), conflict, conflicts?.[change.id], rename?.[change.id]];
+  return useMemo(() => <Row {...props} />, [content, by, state.open, ...choices]);
+}
+
+function Row({ state, change, by }: RowProps) {
+  const { id, kind, name, target, bytes, code, asks, result, differences = [] } = change;
+  const { open, choices } = state;
+  const [expanded, expand] = useSaved(`differences.${state.shown.series}.${id}`, false);
+  const status = objects.statusOf({ ...change, chosen: state.isChosen(change) });
+  const { icon, tone, badge } = objects.STATUSES[status];
+  // Volumes of two nodes can have the same name.
+  const node = id.endsWith(`/${name}`) ? selectorOf(change).name.slice(0, -name.length - 1) : '';
+  const detail =
+    (by === 'kind' ? objects.stackTitle(change.group) : kind) + (node && ` on ${node}`);
+  const policy = {
+    key: `policy:${id}`,
+    title: 'If it already exists:',
+    value: choices.conflicts?.[id],
+    options: [
+      { value: '', label: 'Default', detail: choices.conflict ?? 'skip' },
+      ...objects.POLICIES.map(({ value, label }) => ({ value, label })),
+    ],
+  };
+  return (
+    <tr class={status === 'notChosen' ? 'muted' : ''} data-key={`row:${id}`}>
+      <th scope="row" title={id}>
+        <Choose
+          {...{ state, detail }}
+          changes={[change]}
+          name={target ? `${name} as ${target}` : name}
+        />
+      </th>
+      <td>
+        <Icon name={icon} class={`inline ${tone}`} /> {badge}
+      </td>
+      <td>
+        <p>
+          {objects.reasonText(change)} {code && !result && <code class="muted">{code}</code>}
+        </p>
+        {change.destructive && isActive(change) && !result && (
+          <p>
+            <Icon name="flame" class="inline bad" />
+            <strong>Destructive: existing data will be lost.</strong>
+          </p>
+        )}
+        {differences.length > 0 && !result && (
+          <details open={expanded} onToggle={(event) => expand(event.currentTarget.open)}>
+            <summary>{counted(differences.length, 'difference')}</summary>
+            <Lines lines={differences.map(pageText)} first={Infinity} />
+          </details>
+        )}
+        {open && asks && change.chosen && questionField(secretQuestion(id, asks))}
+        {open && objects.offersPolicy(change, choices) && questionField(policy)}
+        {open && objects.offersName(change, choices) && <Rename {...{ state, change }} />}
+      </td>
+      <td class="number">
+        {bytes !== undefined && <span title={counted(bytes, 'byte')}>{bytesText(bytes)}</span>}
+      </td>
+    </tr>
+  );
+}
+
+/** A button that opens the field for another name. Enter keeps the name, Escape the previous one. */
+function Rename({ state, change }: RowProps) {
+  const { id, name, target = name } = change;
+  const current = state.choices.rename?.[id] ?? '';
+  // Null once the field was closed: then the button gets the focus back.
+  const [draft, setDraft] = useState<{ before: string; text: string } | null>();
+  const frame = useRef<HTMLDivElement>(null);
+  const problemOf = (text: string) => nameProblem(state.shown.plan.changes ?? [], change, text);
+  const problem = problemOf(draft?.text ?? '');
+  useLayoutEffect(() => {
+    if (draft !== undefined) frame.current?.querySelector<HTMLElement>('input, button')?.focus();
+  }, [!draft]);
+  useLayoutEffect(() => {
+    if (problem === undefined) return undefined;
+    state.problems.set(id, problem);
+    state.redraw();
+    return () => {
+      state.problems.delete(id);
+      state.redraw();
+    };
+  }, [problem]);
+  const onChange = (text: string) => {
+    setDraft({ before: current, ...draft, text });
+    if (text !== current && !problemOf(text)) state.change(withName(state.choices, id, text));
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (event.isComposing || !(event.key === 'Escape' || (event.key === 'Enter' && !problem)))
+      return;
+    event.preventDefault();
+    if (event.key === 'Escape') onChange(draft?.before ?? '');
+    setDraft(null);
+  };
+  const field = { name: `name:${id}`, placeholder: target, problem, onChange, onKeyDown };
+  const button = { label: `Rename ${name}…`, hint: 'Restores the object under another name' };
+  return (
+    <div ref={frame}>
+      {draft && <TextField label="New name:" value={draft.text} {...field} />}
+      {!draft && <Button title="Rename…" onClick={() => onChange(current)} {...button} />}
+    </div>
+  );
+}

@@ -1,0 +1,145 @@
+import { useLayoutEffect, useState } from 'preact/hooks';
+import type { ShownPlan } from '../../app/messages/planMessages';
+import { isHosted } from '../../core/plan';
+import { errorNotice, listed } from '../../core/sheet';
+import type { Notice } from '../../core/sheet';
+import { POLICIES, acceptQuestions, countsText, withResults } from '../../sheets/changes';
+import * as restore from '../../sheets/restore';
+import { announce, post, startPage, useMessages } from '../components/page';
+import { SectionView, SheetView } from '../components/sheet';
+import { TableView } from '../components/table';
+import { Changes } from './changes';
+import { PlanState } from './planState';
+import './plan.css';
+
+const OUTCOMES = {
+  asked: {
+    tone: 'info',
+    title: 'Waiting for your confirmation',
+    text: 'Nothing has been changed yet. Confirm the restore in the dialog.',
+  },
+  running: {
+    tone: 'info',
+    title: 'Being restored',
+    text: 'You can follow or cancel the restore in the notification. The plan stays open here.',
+  },
+  done: { tone: 'good', title: 'Restored' },
+  failed: { tone: 'bad', title: 'The restore failed' },
+  cancelled: { tone: 'warning', icon: 'circle-slash', title: 'Cancelled' },
+} as const;
+
+function verdictOf({ plan, outcome, error }: ShownPlan): Notice {
+  if (outcome) return { text: outcome.message, ...OUTCOMES[outcome.kind] };
+  if (!error) return restore.restoreVerdict(plan);
+  return { ...errorNotice(error), title: 'The plan could not be updated', text: error.message };
+}
+
+function PlanPage() {
+  const [state, setState] = useState<PlanState>();
+  const [, redraw] = useState({});
+  useMessages(({ shown }: { shown: ShownPlan }) => {
+    if (state?.receive(shown)) redraw({});
+    else setState(new PlanState(shown, post, () => redraw({})));
+  });
+  return state && <Plan key={state.shown.series} state={state} />;
+}
+
+function Plan({ state }: { state: PlanState }) {
+  const { shown, open, busy, whyDisabled } = state;
+  const { plan, dryRun, outcome } = shown;
+  const hasStopped = outcome?.kind === 'failed' || outcome?.kind === 'cancelled';
+  const isOver = hasStopped || outcome?.kind === 'done';
+  const changes = plan.changes && withResults(plan.changes, outcome?.changes);
+  const verdict = verdictOf(shown);
+  const unchanged = dryRun ? 'Dry run: nothing was changed.' : 'Nothing has been changed yet.';
+  const subtitle = busy ? 'Updating the plan…' : open ? unchanged : undefined;
+  useLayoutEffect(() => {
+    const [problem] = state.problems.values();
+    const result = [
+      changes && `${countsText(changes)}.`,
+      `${verdict.title}.`,
+      verdict.text,
+      verdict.next,
+    ];
+    announce(problem ?? listed([subtitle, ...(busy ? [] : result)]).join(' '));
+  });
+  const actions = [
+    (shown.state === 'failed' || (hasStopped && (!!changes || isHosted(plan)))) && {
+      id: 'replan',
+      title: hasStopped ? 'Plan Again' : 'Try Again',
+      icon: 'refresh',
+      primary: hasStopped,
+      hint: 'Checks the cluster again and updates the plan with the same choices',
+    },
+    open &&
+      !dryRun && {
+        id: 'restore',
+        title: 'Restore…',
+        icon: 'history',
+        primary: !whyDisabled,
+        disabled: !!whyDisabled,
+        hint: whyDisabled ?? 'Asks you to confirm before anything is changed',
+      },
+    { id: 'close', title: 'Close', primary: dryRun },
+  ];
+  const notices = restore.restoreNotices(plan, state.choices).map((notice) => ({
+    ...notice,
+    questions: listed(notice.questions).map((question) => ({ ...question, disabled: !open })),
+    actions: listed(notice.actions).map((action) => ({ ...action, disabled: !open && !isOver })),
+  }));
+  const doing = outcome?.kind === 'running' ? 'is being done' : 'will be done';
+  const steps = plan.possible && !isOver ? restore.restoreSteps(plan) : [];
+  const facts = restore.restoreFacts(plan);
+  facts.push(['Into cluster', plan.cluster, { detail: shown.system }]);
+  const replaced = restore.replacedSheet(plan, outcome?.kind === 'done');
+  const sheet = { title: `Restore plan: ${plan.cluster}`, subtitle, verdict, actions };
+  return (
+    <SheetView sheet={sheet} onAction={state.act} onAnswer={state.answer}>
+      <SectionView id="source" title="Backup and cluster" text={shown.covers} facts={facts} />
+      <SectionView id="items" title="Before you restore" notices={notices} />
+      {open && <Choices state={state} />}
+      {changes && <Changes {...{ state, changes, isOver }} />}
+      {listed(replaced.sections).map(SectionView)}
+      {listed(replaced.tables).map((table) => (
+        <TableView table={table} />
+      ))}
+      <SectionView
+        id="steps"
+        title={`What ${dryRun ? 'a restore would do' : doing}`}
+        notices={steps}
+      />
+    </SheetView>
+  );
+}
+
+/** What applies to the whole restore. */
+function Choices({ state: { shown, choices, safetyBackup } }: { state: PlanState }) {
+  const { plan } = shown;
+  const notices = Object.entries(choices.answers ?? {}).map((answer) => ({
+    tone: 'info' as const,
+    icon: 'reply',
+    title: restore.answerFact(plan, answer, shown.answers).join(': '),
+    actions: [{ id: 'clear', on: answer[0], title: 'Clear' }],
+  }));
+  const questions = [
+    isHosted(plan) &&
+      plan.possible && {
+        key: 'safety',
+        title: listed(['Make a safety backup on the platform first', plan.noSafetyBackup]).join(
+          '. Not possible: ',
+        ),
+        value: safetyBackup && !plan.noSafetyBackup,
+        disabled: !!plan.noSafetyBackup,
+      },
+    plan.changes && {
+      key: 'conflict',
+      title: 'If an object already exists and differs',
+      value: choices.conflict ?? 'skip',
+      options: POLICIES,
+    },
+    ...(plan.changes ? acceptQuestions(plan.changes, choices) : []),
+  ];
+  return <SectionView id="choices" title="How to restore" {...{ notices, questions }} />;
+}
+
+startPage(<PlanPage />);
