@@ -103,7 +103,10 @@ export function Contents({ size, jump }: { size: number; jump: Jump | undefined 
       End: () => focusRow(nodes.length - 1),
       Enter: () => activate(node),
       ' ': () => activate(node),
-      ArrowRight: () => (isOpen ? focusRow(at + 1) : kind === 'folder' && activate(node)),
+      ArrowRight: () => {
+        if (isOpen) focusRow(at + 1);
+        else if (kind === 'folder') activate(node);
+      },
       ArrowLeft: () => (isOpen ? activate(node) : focusRow(nodes.indexOf(parent))),
     };
     const run = keys[event.key];
