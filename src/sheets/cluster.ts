@@ -5,7 +5,8 @@ import { rhythmText } from '../core/retention/interval';
 import { listed } from '../core/sheet';
 import type { Fact, Notice, Tone } from '../core/sheet';
 import { ageText, counted, spanText } from '../text/figures';
-import { nextText } from './clusterState';
+import { backupState } from './backup';
+import { FLAWS, nextText } from './clusterState';
 import type { ClusterState } from './clusterState';
 import { newestRestorable } from './hosted';
 import type { RowSheet } from './row';
@@ -58,7 +59,7 @@ export function clusterSheet(
   const problems = (state?.lines ?? []).filter(
     ({ code }) => !['manifest', 'unreachable', 'noLeader'].includes(code),
   );
-  const flaw = newestFlaw(cluster);
+  const flaw = cluster.backups[0] && FLAWS[backupState(cluster.backups[0])];
   const worst = problems[0]?.severity ?? (flaw ? 'warning' : undefined);
   const warnings = clusterWarnings(cluster);
   const newest = newestText(cluster, hosted, now);
@@ -126,13 +127,6 @@ function newestText(cluster: ClusterEntry, hosted: readonly HostedBackup[] | und
   if (created !== undefined) return ageText(created, now);
   if (isHosted) return hosted && 'no backup that can be restored';
   return cluster.listed && !isUnknown(cluster) ? 'no backup yet' : undefined;
-}
-
-/** In the same words as a policy, so that a row shows them once. */
-function newestFlaw({ backups: [newest] }: ClusterEntry): string | undefined {
-  if (newest?.state === 'missing') return 'backup file missing';
-  if (newest?.manifest.verification?.result === 'damaged') return 'backup damaged';
-  return newest?.manifest.incomplete && 'backup incomplete';
 }
 
 /** "every day, the newest 7; every week, the newest 4; by hand, the newest 10; 40 in total". */

@@ -26,12 +26,17 @@ const RANKS = { bad: 0, warning: 1, good: 2, none: 3 };
 /** What is known of a cluster: entries of the store have it. */
 export type StateFacts = Pick<ClusterEntry, 'health' | 'vaultError' | 'vaultProblems'>;
 
-const WORDS: Record<string, string> = {
-  noBackup: 'no backup yet',
-  missed: 'backup missed',
+/** What can be wrong with a single backup. */
+export const FLAWS: Record<string, string> = {
   damaged: 'backup damaged',
   missing: 'backup file missing',
   incomplete: 'backup incomplete',
+};
+
+const WORDS: Record<string, string> = {
+  noBackup: 'no backup yet',
+  missed: 'backup missed',
+  ...FLAWS,
   checkOverdue: 'verification overdue',
   unverified: 'newest not verified',
   pruneStopped: 'pruning stopped',

@@ -69,7 +69,7 @@ export function recoverySteps(recovery: Recovery, page?: RecoveryState): Notice[
     return {
       ...STEP_STATES[state],
       title: `${at + 1}. ${step.title}`,
-      code: id,
+      code: page ? undefined : id,
       text: automatic ? step.detail : `${step.detail} Do this by hand.`,
       // The state of the engines is read first, until the cluster is healthy.
       collapsed: state !== 'next' && (id !== 'look' || recovery.state === 'healthy'),

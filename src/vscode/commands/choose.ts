@@ -13,6 +13,12 @@ import { rowFacts } from '../../sheets/row';
 import { kindText } from '../text';
 import * as vscode from 'vscode';
 
+const MATCH_ALL = { matchOnDescription: true, matchOnDetail: true };
+
+function needSome(items: readonly unknown[], message: string): void {
+  if (items.length === 0) throw editorErrors.noItems({ message });
+}
+
 /** What a tree hands to a command; from the palette there is nothing. */
 export interface ClusterArgument {
   entry?: ClusterEntry;
@@ -33,14 +39,12 @@ export async function chooseCluster(
 ): Promise<ClusterEntry | undefined> {
   if (argument?.entry !== undefined) return argument.entry;
   const entries = services.store.entries.filter(can);
-  if (entries.length === 0 && services.store.entries.length > 0) {
-    throw editorErrors.noItems({ message: 'No configured cluster supports this.' });
-  }
-  if (entries.length === 0) {
+  if (services.store.entries.length === 0) {
     const answer = await services.ui.warn('No cluster is configured yet.', 'Add Cluster…');
     if (answer !== undefined) await vscode.commands.executeCommand(commands.addCluster);
     return undefined;
   }
+  needSome(entries, 'No configured cluster supports this.');
   const items = entries.map((entry) => {
     const health = healthText(entry);
     return {
@@ -76,18 +80,9 @@ export async function chooseBackup(
   if (entry.backups.length === 0) {
     throw editorErrors.noBackups({ message: `Cluster "${entry.config.name}" has no backups.` });
   }
-  const fitting = entry.backups.filter(fits);
-  if (fitting.length === 0) {
-    throw editorErrors.noItems({
-      message: `None of the backups of cluster "${entry.config.name}" can be used for this.`,
-    });
-  }
-  const items = fitting.map((backup) => ({ ...backupPick(backup), backup }));
-  const picked = await services.ui.pick(items, {
-    placeHolder,
-    matchOnDescription: true,
-    matchOnDetail: true,
-  });
+  const items = entry.backups.filter(fits).map((backup) => ({ ...backupPick(backup), backup }));
+  needSome(items, `None of the backups of cluster "${entry.config.name}" can be used for this.`);
+  const picked = await services.ui.pick(items, { placeHolder, ...MATCH_ALL });
   return picked && { entry, backup: picked.backup };
 }
 
@@ -121,12 +116,7 @@ export async function chooseItem(
     .filter(({ kind, outOfReach }) => kinds.includes(kind) && outOfReach !== true)
     .filter(({ id }, at, usable) => usable.findIndex((i) => i.id === id) === at)
     .map((item) => ({ label: item.name, description: kindText(item.kind), item }));
-  if (items.length === 0) {
-    const { name } = entry.config;
-    throw editorErrors.noItems({
-      message: `Cluster "${name}" has nothing that this command applies to.`,
-    });
-  }
+  needSome(items, `Cluster "${entry.config.name}" has nothing that this command applies to.`);
   const picked = await services.ui.pick(items, { placeHolder, matchOnDescription: true });
   return picked && { entry, item: picked.item };
 }
@@ -172,8 +162,7 @@ export async function chooseAnyBackup(
     (picks) => picks.map(({ hosted, ...pick }): Pick => ({ ...pick, chosen: { entry, hosted } })),
     (error: unknown): Pick[] => [{ icon: 'info', label: toErrorInfo(error).message }],
   );
-  const options = { placeHolder, matchOnDescription: true, matchOnDetail: true };
-  return (await services.ui.pick(stored, options, kept))?.chosen;
+  return (await services.ui.pick(stored, { placeHolder, ...MATCH_ALL }, kept))?.chosen;
 }
 
 /** A backup that a platform keeps, called on or picked: the cluster first, then what lies there now. */
@@ -203,16 +192,12 @@ async function hostedPicks(services: Services, entry: ClusterEntry, fit: HostedF
   await services.hosted.refresh(entry);
   const { backups = [], error } = services.hosted.of(entry);
   if (error !== undefined) throw fromErrorInfo(error);
+  const { name } = entry.config;
   if (backups.length === 0) {
-    const { name } = entry.config;
     throw editorErrors.noBackups({ message: `There are no backups on the platform of "${name}".` });
   }
   const fitting = backups.filter((backup) => fit.backup?.(backup) !== false);
-  if (fitting.length === 0) {
-    throw editorErrors.noItems({
-      message: `None of the ${backups.length} backups on the platform of "${entry.config.name}" can be used for this.`,
-    });
-  }
+  needSome(fitting, `None of the ${backups.length} backups on the platform of "${name}" can be used for this.`);
   const now = new Date();
   return fitting.map((hosted) => {
     const { title, facts, icon = 'warning' } = hostedRow({ entry, hosted }, now);
