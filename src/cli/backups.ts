@@ -9,9 +9,8 @@ import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
 import { invalid, vaultsOf } from './configuration';
 import type { ConfiguredVault } from './configuration';
-import { findHosted } from './hosted';
+import { findHosted, hostedHint } from './hosted';
 import type { FoundHosted } from './hosted';
-import { hostedHint } from './hostedHint';
 
 /** A backup and the vault that holds it. */
 export interface FoundBackup {

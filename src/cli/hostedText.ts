@@ -3,8 +3,6 @@ import type { Capabilities } from '../core/ports';
 import { hostedState } from '../sheets/hosted';
 import type { Cli } from './cli';
 
-export { hostedProblems } from '../sheets/hosted';
-
 type Abilities = NonNullable<Capabilities['hosted']>;
 
 /** Says that the platform has made one and keeps it. */

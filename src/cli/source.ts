@@ -15,7 +15,7 @@ import type { FoundBackup } from './backups';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
 import { vaultsOf } from './configuration';
-import { hostedHint } from './hostedHint';
+import { hostedHint } from './hosted';
 import { ask } from './prompt';
 import { fromVariable, resolvedDecryption } from './secrets';
 import type { EncryptionKind } from './services';

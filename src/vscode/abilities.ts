@@ -1,7 +1,7 @@
 import { copyTargets } from './copyWords';
 import { prunes } from './prunes';
 import type { ClusterEntry } from './store/clusterStore';
-import { restoresFromVault } from './vaultWords';
+import { restoresFromVault } from '../sheets/vault';
 
 type Told = Pick<ClusterEntry, 'config' | 'definition' | 'backups'>;
 

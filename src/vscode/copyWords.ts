@@ -3,7 +3,7 @@ import type { CopyTarget } from '../core/config/policy';
 import { whyNotCopied } from '../core/policy/hosted';
 import { listText } from '../text/figures';
 import type { ClusterEntry } from './store/clusterStore';
-import { vaultWords } from './vaultWords';
+import { vaultWords } from '../sheets/vault';
 
 type Copied = Pick<ClusterEntry, 'config' | 'definition'>;
 

@@ -13,14 +13,14 @@ const COLORS: Readonly<Partial<Record<Tone, string>>> = {
   bad: 'testing.iconFailed',
 };
 
-/** A sheet as a row of a tree, with its tooltip. The verdict's badge comes first, because a narrow view cuts off the end. */
+/** A sheet as a row of a tree, with its tooltip. */
 export function sheetItem(
   sheet: RowSheet,
   now: Date,
   more: Partial<vscode.TreeItem> = {},
 ): vscode.TreeItem {
   const { verdict, tone, icon, spoken, spokenHint } = sheet;
-  const item = new vscode.TreeItem(rowTitle(sheet));
+  const item = new vscode.TreeItem(sheet.title);
   const facts = rowFacts(sheet, now);
   item.description = facts.join(' · ');
   item.tooltip = sheetTooltip(sheet);
@@ -31,12 +31,6 @@ export function sheetItem(
   if (look !== undefined) item.iconPath = noticeIcon(look);
   return Object.assign(item, more);
 }
-
-export function rowTitle({ title, verdict }: Sheet): string {
-  return verdict?.badge === undefined ? title : `${verdict.badge}: ${title}`;
-}
-
-export { rowFacts };
 
 export function noticeIcon({
   tone,

@@ -197,7 +197,10 @@ async function hostedPicks(services: Services, entry: ClusterEntry, fit: HostedF
     throw editorErrors.noBackups({ message: `There are no backups on the platform of "${name}".` });
   }
   const fitting = backups.filter((backup) => fit.backup?.(backup) !== false);
-  needSome(fitting, `None of the ${backups.length} backups on the platform of "${name}" can be used for this.`);
+  needSome(
+    fitting,
+    `None of the ${backups.length} backups on the platform of "${name}" can be used for this.`,
+  );
   const now = new Date();
   return fitting.map((hosted) => {
     const { title, facts, icon = 'warning' } = hostedRow({ entry, hosted }, now);

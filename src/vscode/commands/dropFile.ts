@@ -9,7 +9,7 @@ import { backupAt } from '../ownerOf';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { restoresFromVault } from '../vaultWords';
+import { restoresFromVault } from '../../sheets/vault';
 import { chooseCluster } from './choose';
 import { restoreFile } from './restoreBackup';
 

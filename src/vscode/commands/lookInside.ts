@@ -21,7 +21,7 @@ import { backupAt } from '../ownerOf';
 import { runCommand } from '../run';
 import type { Services } from '../services';
 import { momentText } from '../text';
-import { sourceOf } from '../store/clusterEntry';
+import { sourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupName } from '../tree/backupItem';
 import { backupPick, chooseBackup } from './choose';

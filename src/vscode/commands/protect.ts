@@ -16,7 +16,7 @@ import { copiedText, copyTargets } from '../copyWords';
 import { configuredDecryption, withDecryption } from '../decryption';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
-import { sourceOf } from '../store/clusterEntry';
+import { sourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseBackup, chooseCluster } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';

@@ -19,7 +19,7 @@ import { runOperation } from '../runOperation';
 import type { PickItem } from '../pickRows';
 import type { Services } from '../services';
 import { safetyBackup } from '../settings';
-import { sourceOf } from '../store/clusterEntry';
+import { sourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { askPayload } from './askQuestion';
 import { backupPick, chooseCluster, chooseHosted } from './choose';

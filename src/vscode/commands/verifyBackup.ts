@@ -6,7 +6,7 @@ import { configuredDecryption, withDecryption } from '../decryption';
 import { backupAt } from '../ownerOf';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
-import { sourceOf } from '../store/clusterEntry';
+import { sourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseBackup } from './choose';
 import type { ClusterArgument } from './choose';

@@ -9,13 +9,13 @@ import type { Backup } from '../../core/model';
 import type { FolderVault } from '../../vault/folderVault';
 import type { OperationsClient } from '../../app/workers/operationsClient';
 import type { SecretStore } from '../secretStorage';
-import { entryOf, isSameCluster } from './clusterEntry';
-import type { ClusterEntry } from './clusterEntry';
+import { entryOf, isSameCluster } from '../../app/clusterEntry';
+import type { ClusterEntry } from '../../app/clusterEntry';
 import { configFiles, readClusters, watchConfigFiles } from './configurations';
 import type { FileProblem } from './configurations';
 import { Observable } from './observable';
 
-export type { ClusterEntry } from './clusterEntry';
+export type { ClusterEntry } from '../../app/clusterEntry';
 
 /** What is needed only once the configuration is read: it would make the editor's start slower. */
 const late = () => import('./storeParts');

@@ -10,7 +10,7 @@ import { changeConfigText } from '../configText';
 import type { PickItem } from '../pickRows';
 import { withStatus } from '../progress';
 import type { Services } from '../services';
-import type { ClusterEntry } from './clusterEntry';
+import type { ClusterEntry } from '../../app/clusterEntry';
 
 /** In the project: a name that says whose it is, out of the way of its own folders. */
 const FOLDER = '.cluster-backup';

@@ -1,6 +1,6 @@
 import { coreErrors } from '../../core/errors';
 import type { Ui } from '../ui';
-import type { ClusterEntry } from './clusterEntry';
+import type { ClusterEntry } from '../../app/clusterEntry';
 
 /**
  * Asks before a backup goes where a vault is known to have been and is not: its share may not be mounted.

@@ -1,1 +1,0 @@
-export { hostedLabel } from '../../sheets/hosted';
