@@ -48,7 +48,7 @@ export function withResults(changes: Change[], results: ChangeResult[] | undefin
   const byId = new Map(results.map((result) => [result.id, result]));
   return changes.map((one) => ({
     ...one,
-    ...(one.chosen && { result: 'left' }),
+    ...(one.chosen && !isActive(one) && { result: 'left' }),
     ...byId.get(one.id),
   }));
 }

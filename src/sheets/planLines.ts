@@ -1,6 +1,7 @@
 import type { RestoreChoices } from '../core/model';
 import type { PlanLine, PlanQuestion } from '../core/plan';
-import type { Notice, Question } from '../core/sheet';
+import type { BackupPlan } from '../core/ports';
+import type { Notice, Question, Sheet } from '../core/sheet';
 import { shellWord } from '../text/escape';
 
 const SEVERITIES = {
@@ -51,4 +52,19 @@ export function acceptQuestion(code: string, { accept = [] }: RestoreChoices): Q
   const value = accept.includes(code);
   const flag = value ? undefined : `--accept ${code}`;
   return { key: `accept:${code}`, title: 'Continue anyway', value, flag };
+}
+
+/** What a backup would do, and where else it could be made. */
+export function backupPlanSheet(
+  cluster: string,
+  { on, items, candidates = [] }: BackupPlan,
+): Sheet {
+  const facts = candidates.map(
+    ({ name, description }) => name !== on && ([name, description || '-'] as const),
+  );
+  return {
+    title: `Plan: back up cluster "${cluster}"${on === undefined ? '' : ` on ${on}`}`,
+    sections: [{ id: 'on', title: 'Other servers or environments to back up (--on NAME)', facts }],
+    notices: planNotices(items),
+  };
 }

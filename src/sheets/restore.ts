@@ -112,7 +112,7 @@ export function restoreVerdict(plan: AnyPlan): Notice {
   const verdict = (tone: Tone, title: string, end: string) =>
     notice(tone, title, [...effects, end].join(' '));
   if (count('warning') > 0) {
-    const advice = `Read ${count('warning') === 1 ? 'it' : 'them'} before you go on.`;
+    const advice = `Read the ${count('warning') === 1 ? 'warning' : 'warnings'} before you go on.`;
     return verdict('warning', `Possible, with ${counted(count('warning'), 'warning')}`, advice);
   }
   if (left > 0)

@@ -67,22 +67,6 @@ export function encryptionText({ kind }: { kind: 'none' | 'passphrase' | 'openpg
   return { none: 'no', passphrase: 'passphrase', openpgp: 'OpenPGP' }[kind];
 }
 
-/** Lines of a text, none wider than `width` where its words allow it, each moved in by `indent`. */
-export function wrapped(text: string, width: number, indent: number): string[] {
-  const lines: string[] = [];
-  for (const paragraph of text.trim().split('\n')) {
-    let line = '';
-    for (const word of paragraph.split(/\s+/)) {
-      if (line !== '' && indent + line.length + 1 + word.length > width) {
-        lines.push(line);
-        line = word;
-      } else line = line === '' ? word : `${line} ${word}`;
-    }
-    lines.push(line);
-  }
-  return lines.map((line) => (' '.repeat(indent) + line).trimEnd());
-}
-
 /** What a backup holds, in a few words, of the index or the counts that its format has. */
 export function holdsText(
   index: number | undefined,

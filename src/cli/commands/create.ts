@@ -11,7 +11,7 @@ import { whyNotCopied } from '../../core/policy/hosted';
 import { destructiveLines } from '../../core/restoreChoices';
 import { listText } from '../../text/figures';
 import { answerPlan } from '../answerPlan';
-import { backupPlanText, planLinesText } from '../planText';
+import { backupPlanSheet, planNotices } from '../../sheets/planLines';
 import { pairs, refuseUnaskedAnswers, selectors, texts } from '../choiceOptions';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
@@ -227,10 +227,10 @@ function announce(cli: Cli, name: string, plan: BackupPlan, dryRun: boolean | un
   const { out } = cli;
   if (dryRun) {
     out.document({ plan });
-    out.text(backupPlanText(name, plan));
+    out.sheet(backupPlanSheet(name, plan));
   } else if (plan.items.length > 0) {
     out.clear();
-    out.note(planLinesText(plan.items).trimEnd());
+    out.note(out.sheetText({ notices: planNotices(plan.items) }).trimEnd());
   }
   const blocked = blockedBackup(name, plan);
   if (blocked !== undefined) throw cliErrors.backupBlocked(blocked);

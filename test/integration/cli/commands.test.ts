@@ -238,7 +238,7 @@ describe('The command line against a real Consul', function () {
     assert.equal(safety.backup.manifest.origin.kind, 'safety');
     const bare = await at.run([...args, '--yes', '--no-safety-backup']);
     assert.equal(bare.code, 0, bare.err);
-    assert.match(bare.out, /NO safety backup/);
+    assert.match(bare.out, /WARNING: No safety backup/);
     assert.equal(shapes.list.parse(await at.json(['list'])).backups.length, 2);
   });
 

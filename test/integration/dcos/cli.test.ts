@@ -125,7 +125,7 @@ describe('The command line against the stand-in of DC/OS', function () {
 
     const without = ['hosted', 'restore', 'prod', id, '--yes', '--no-safety-backup'];
     const again = await call(without);
-    assert.match(again.out, /NO safety backup/);
+    assert.match(again.out, /WARNING: No safety backup/);
     assert.match(again.out, /Restored "prod" from good-day\./);
     assert.equal(count(CREATE), 2);
     const { out } = await call(['hosted', 'show', 'prod', id]);

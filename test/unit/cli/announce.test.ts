@@ -53,8 +53,8 @@ describe('create on the command line, announced', () => {
   it('stops after the plan with --dry-run', async () => {
     const outcome = await run(['create', 'prod', '--dry-run'], world(plan));
     assert.equal(outcome.code, 0, outcome.err);
-    assert.match(outcome.out, /Plan: back up cluster "prod" on two\nWARNING: It stops/);
-    assert.match(outcome.out, /--on NAME\):\n {2}one: leader, healthy/);
+    assert.match(outcome.out, /Plan: back up cluster "prod" on two\n[^]*\nWARNING: It stops/);
+    assert.match(outcome.out, /--on NAME\):\none {2}leader, healthy/);
     assert.ok(!outcome.calls.some(({ name }) => name === 'backup'));
     const json = await run(['create', 'prod', '--dry-run', '--json'], world(plan));
     assert.deepEqual(JSON.parse(json.out), { plan });

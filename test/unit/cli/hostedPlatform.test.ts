@@ -225,7 +225,7 @@ note: It goes where it came from [p.target]
 The platform makes a safety backup first.
 
 Possible, with 1 warning
-  Read it before you go on.
+  Read the warning before you go on.
 `,
     );
     assert.deepEqual(outline(outcome), ['listHosted', 'planRestore']);
