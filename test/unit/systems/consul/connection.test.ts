@@ -239,7 +239,8 @@ describe('the files of a connection', () => {
     const target = resolveTarget(consulCluster({ address: there, caPath: folder }), {});
     await assert.rejects(openTarget(target), /no certificate/);
     for (const name of ['a.pem', 'b.crt']) {
-      await writeFile(join(folder, name), `-----BEGIN CERTIFICATE-----\n${name}\n`);
+      const pem = `-----BEGIN CERTIFICATE-----\n${name}\n-----END CERTIFICATE-----\n`;
+      await writeFile(join(folder, name), pem);
     }
     await writeFile(join(folder, 'README'), 'nothing');
     assert.equal((await openTarget(target)).tls?.ca?.length, 2);
