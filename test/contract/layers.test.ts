@@ -90,8 +90,8 @@ describe('the layers', () => {
     assert.deepEqual(found.sort(), [
       // Files of the system in /proc, our own state, and a configuration that was read before.
       'app/container.ts',
+      'systems/swarm/pause/neverPaused.ts',
       'systems/swarm/pause/ownContainer.ts',
-      'systems/swarm/pause/vaultPort.ts',
       'systems/swarm/raftState.ts',
       'vault/process.ts',
       'vscode/commands/companion.ts',

@@ -1,5 +1,6 @@
 import type { HandRestore, HandStep } from '../../core/ports';
-import { dockerCommand } from '../shared/docker/engine/dockerCommand';
+import { shellWord } from '../../text/escape';
+import { engineEntries } from '../shared/docker/engine/fields';
 
 /** Restores what Docker's own command line can restore from an archive. */
 export function swarmByHand({ plain, connection, env }: HandRestore): HandStep[] {
@@ -62,4 +63,30 @@ done`,
       note: 'Services that belong to no such stack are not started: their settings are in `parts/definitions/services`. Dumps of databases are in `parts/dumps`: `cat parts/dumps/SERVICE/NAME/data.* > dump.sql`.',
     },
   ];
+}
+
+const DEFAULT_HOST = 'unix:///var/run/docker.sock';
+
+/** The docker command for an entry's engine, as a person types it: `docker --host tcp://node1:2376 --tlsverify …`. */
+function dockerCommand(
+  connection: unknown,
+  env: Readonly<Record<string, string | undefined>>,
+): string {
+  const [entry] = engineEntries(connection);
+  if (entry.context !== undefined) return `docker --context ${shellWord(entry.context)}`;
+  if (entry.clientBundle !== undefined) {
+    const file = (name: string) => shellWord(`${entry.clientBundle}/${name}`);
+    return `docker --host "$(. ${file('env.sh')} && echo "$DOCKER_HOST")" --tlsverify --tlscacert ${file('ca.pem')} --tlscert ${file('cert.pem')} --tlskey ${file('key.pem')}`;
+  }
+  const host = entry.host ?? (env['DOCKER_HOST'] || DEFAULT_HOST);
+  const files: [string, string | undefined][] = [
+    ['tlscacert', entry.caFile],
+    ['tlscert', entry.clientCert],
+    ['tlskey', entry.clientKey],
+  ];
+  const tls = files.flatMap(([name, file]) =>
+    file === undefined ? [] : ` --${name} ${shellWord(file)}`,
+  );
+  const verify = tls.length > 0 ? ` --tls${entry.insecureSkipVerify === true ? '' : 'verify'}` : '';
+  return `docker --host ${shellWord(host)}${verify}${tls.join('')}`;
 }

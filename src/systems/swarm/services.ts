@@ -4,20 +4,20 @@ import { counted, listText } from '../../text/figures';
 import type { ReachedEngines } from '../shared/docker/cluster/engines';
 import { RunHelpers } from '../shared/docker/cluster/helperContainers';
 import type { DockerEngine } from '../shared/docker/engine/engine';
-import type { SwarmArchiveWriter } from './archive/archiveWriter';
+import type { SwarmArchiveWriter, ContentWriter } from './archive/archiveWriter';
 import { dumpFolder, imageFolder, type Definition, type SwarmManifest } from './archive/layout';
 import { dumpCommands, misnamedDumps, type DumpCommand } from './dumps/commands';
 import { withoutImageLabels } from './dumps/imageLabels';
-import { writeDump } from './dumps/writeDump';
 import { findLocalImages, type LocalImage } from './images/localImages';
-import { writeImage } from './images/writeImage';
 import { containerTasks, runningTasks, type RunningTask } from './runningTasks';
 import type { LeftOut } from './archive/layout';
 import type { Part } from './scope';
-import { readSecretValues, type SecretValues } from './secrets/readMounted';
+import { readSecretValues, type SecretValues, readSecretFiles } from './secrets/readMounted';
 import { isMountedFile } from './containers/mountedFiles';
 import type { SwarmConnections } from './connections';
-import { readSecretFiles } from './secrets/readFiles';
+import { messageOf } from '../../core/errors';
+import { runInContainer } from '../shared/docker/engine/exec';
+import { JoinedTar } from '../shared/tar/joinedTar';
 
 /** What a backup takes from running services, besides their definitions and volumes. */
 export interface ServiceParts {
@@ -160,4 +160,88 @@ function imageNote(local: readonly LocalImage[]): string[] {
   return [
     `${counted(local.length, 'image')} in no registry: ${names}. To include them, add the part "images".`,
   ];
+}
+
+/** Seconds with almost no output after which a command counts as stuck. */
+const IDLE = 600;
+
+/**
+ * Runs a dump command in a running task of its service, as the container's own user, and streams what it prints into
+ * the archive.
+ *
+ * @returns why the dump is not complete; undefined when it is
+ */
+async function writeDump(
+  { serviceId, service, command, id }: DumpCommand,
+  tasks: readonly RunningTask[],
+  content: ContentWriter,
+  { signal, progress, log }: RunContext,
+): Promise<string | undefined> {
+  const problem = await run().catch((error: unknown) => {
+    if (signal.aborted) throw error;
+    return messageOf(error);
+  });
+  const { bytes } = await content.end(problem);
+  if (problem === undefined) log.info(`Wrote ${id}: ${bytes} bytes.`);
+  return problem;
+
+  async function run(): Promise<string | undefined> {
+    const own = tasks.filter((task) => task.service === serviceId);
+    const task = own.find(({ engine }) => engine !== undefined);
+    if (own.length === 0) return `No task of service ${service} is running.`;
+    if (task?.engine === undefined) {
+      return `Service ${service} runs only on nodes whose engines are not reached.`;
+    }
+    progress({ phase: `Writing the dump of ${service}` });
+    const running = await runInContainer(task.engine, task.container, {
+      command: ['sh', '-c', command],
+      purpose: `write the dump of ${service}`,
+      signal,
+      idle: IDLE,
+    });
+    let bytes = 0;
+    for await (const chunk of running.output as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
+      await content.write(chunk);
+    }
+    const { code, errors } = await running.end();
+    if (code !== 0) {
+      const words = errors === '' ? '' : ` It says: ${errors}`;
+      return `The dump command of ${service} ended with exit code ${code}.${words}`;
+    }
+    return bytes === 0 ? `The dump command of ${service} printed nothing.` : undefined;
+  }
+}
+
+/**
+ * Streams an image into the archive, as `docker save` gives it.
+ *
+ * @returns why it is not complete; undefined when it is
+ */
+async function writeImage(
+  name: string,
+  engine: DockerEngine,
+  content: ContentWriter,
+  { signal, progress, log }: RunContext,
+): Promise<string | undefined> {
+  progress({ phase: `Reading image ${name}` });
+  const tar = new JoinedTar(`The tar of image ${name}`);
+  try {
+    const request = { query: { names: name }, purpose: `read image ${name}`, bulk: true, signal };
+    const { body } = await engine.stream('/images/get', request);
+    for await (const chunk of body as AsyncIterable<Buffer>) {
+      for (const part of tar.push(chunk)) await content.write(part);
+    }
+    for (const part of tar.end()) await content.write(part);
+    const { bytes } = await content.end();
+    log.info(`Read image ${name}: ${bytes} bytes.`);
+    return undefined;
+  } catch (error) {
+    if (signal.aborted) throw error;
+    const reason = messageOf(error);
+    for (const zeros of tar.cut()) await content.write(zeros);
+    await content.write(await tar.giveUp());
+    await content.end(reason);
+    return reason;
+  }
 }

@@ -14,8 +14,7 @@ import { newOwner } from '../process';
 import { recoverVault } from '../recover';
 import { copyErrors } from './errors';
 import { FileList } from './fileList';
-import { readBack } from './readBack';
-import { pieces } from './reading';
+import { readBack, pieces } from './reading';
 
 const PIECE_BYTES = 1 << 18;
 

@@ -7,8 +7,7 @@ import type { CopyCheck, CopyStore, LocalFile, RunContext } from '../../core/por
 import { PARTIAL } from '../names';
 import { copyErrors } from './errors';
 import { RcloneProgram, STATS_FLAGS } from './rcloneProgram';
-import { readBack } from './readBack';
-import { pieces } from './reading';
+import { readBack, pieces } from './reading';
 
 const PIECE_BYTES = 1 << 20;
 /** Checksums that Node can calculate, as it names them. rclone's names were "MD5" and "SHA-1" before. */

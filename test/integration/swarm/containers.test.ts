@@ -6,7 +6,7 @@ import { startEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { SwarmConnections } from '../../../src/systems/swarm/connections';
-import { ReplaceJournal, replaceFolder } from '../../../src/systems/swarm/containers/journal';
+import { ReplaceJournal, replaceFolder } from '../../../src/systems/swarm/containers/replace';
 import { ask } from '../../support/swarm/engineApi';
 import { actions, changeOf, Site, wipe } from './restoreSite';
 import { inVolume, refused } from './support';

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { proxyFor } from '../../../src/vault/copies/awsConnection';
-import { readAwsSettings } from '../../../src/vault/copies/awsSettings';
+import { proxyFor, readAwsSettings } from '../../../src/vault/copies/awsSettings';
 import { refused } from '../../support/refused';
 
 const CONFIG = `

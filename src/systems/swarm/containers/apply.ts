@@ -13,7 +13,7 @@ import { replayBody } from '../archive/replayBody';
 import { NO_IDS } from '../restore/decideSwarm';
 import { CODES } from '../restore/model';
 import type { Work } from '../restore/work';
-import type { ReplacedEntry, ReplaceJournal } from './journal';
+import type { ReplacedEntry, ReplaceJournal } from './replace';
 import type { Naming } from './references';
 import { replaceContainer, startContainer } from './replace';
 import { isRunning, replayContainer } from './replay';

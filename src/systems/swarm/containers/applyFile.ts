@@ -4,7 +4,7 @@ import { pack } from 'tar-stream';
 import { defined } from '../../../core/defined';
 import type { PlannedChange } from '../../../core/plan';
 import type { RunContext } from '../../../core/ports';
-import { isChosen } from '../../../core/restoreChoices';
+import { isChosen, isActive } from '../../../core/restoreChoices';
 import { MOUNT, type RunHelpers } from '../../shared/docker/cluster/helperContainers';
 import { textAt } from '../archive/jsonValues';
 import type { Facts, PlanInput } from '../restore/model';
@@ -13,8 +13,9 @@ import type { LiveTarget } from '../restore/target';
 import type { NodeWork } from './apply';
 import { pathOn } from './decideFile';
 import { isMountedFile, isPlainPath, type MountedFile } from './mountedFiles';
-import { isMissingPath } from './paths';
 import { notRehearsed } from './rehearsed';
+import { EngineStatusError, isStatus } from '../../shared/docker/engine/errors';
+import { bindMounts } from './facts';
 
 /** Seconds that an engine may take to write a small file. */
 const WRITE = 60;
@@ -76,4 +77,40 @@ export async function applyFile(
 /** Whether a change is of such a file. */
 export function isFileChange({ id, kind }: PlannedChange): boolean {
   return (kind === 'config' || kind === 'secret') && id.split('/').length > 2;
+}
+
+/** Whether an engine refused to mount a path because it does not exist, or found no file there. */
+function isMissingPath(error: unknown): boolean {
+  return (
+    isStatus(error, 404) ||
+    (error instanceof EngineStatusError && /does not exist/.test(error.message))
+  );
+}
+
+/** Looks whether the folders and files exist that containers to be made mount from their machines. */
+export async function findPaths(
+  changes: readonly PlannedChange[],
+  input: Pick<PlanInput, 'source' | 'target' | 'choices'>,
+  { engines }: LiveTarget,
+  helpers: RunHelpers,
+  { signal }: Pick<RunContext, 'signal'>,
+): Promise<NonNullable<Facts['paths']>> {
+  const found = new Map<string, 'found' | 'missing'>();
+  const wanted = new Set(changes.filter(isActive).map(({ id }) => id));
+  const definitions = input.source.definitions.filter(({ id }) => wanted.has(id));
+  for (const { node, source } of bindMounts(definitions)) {
+    const on = engines.get(nodeOf(node, input)?.name ?? '');
+    const key = on === undefined ? undefined : pathOn(on.node, source);
+    if (on === undefined || key === undefined || found.has(key)) continue;
+    const helper = await helpers.on(on.engine);
+    try {
+      // An engine refuses a mount of what does not exist, and nothing is started.
+      await helper.remove(await helper.create({ folder: source }, signal));
+      found.set(key, 'found');
+    } catch (error) {
+      if (!isMissingPath(error)) throw error;
+      found.set(key, 'missing');
+    }
+  }
+  return found;
 }

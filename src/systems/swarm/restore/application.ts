@@ -11,7 +11,7 @@ import { walkSwarmArchive, type ContentSink } from '../archive/walkArchive';
 import type { SwarmConnections } from '../connections';
 import { applyContainer, applyLocalNetwork, type NodeWork } from '../containers/apply';
 import { containerFacts } from '../containers/facts';
-import { replaceFolder, ReplaceJournal } from '../containers/journal';
+import { replaceFolder, ReplaceJournal } from '../containers/replace';
 import { applyFile, isFileChange } from '../containers/applyFile';
 import { containerNeeds } from '../containers/scope';
 import { loadImage } from '../images/loadImage';

@@ -25,8 +25,7 @@ import {
   type Planning,
   type TargetNode,
 } from './model';
-import { hasNewName, nameInBackup } from './unnamed';
-import { withUnnamedNote } from './unnamedNotes';
+import { hasNewName, nameInBackup, withUnnamedNote } from './unnamed';
 
 const DECIDE: Record<DefinitionKind, (definition: Definition, planning: Planning) => Decision> = {
   swarm: decideSwarm,

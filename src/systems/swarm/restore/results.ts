@@ -11,8 +11,7 @@ import { CODES, type PlanInput, type Source, type VolumeState } from './model';
 import { nodeOf, planObjects } from './planner';
 import { poll } from './work';
 import { isUnnamed } from '../unnamedVolumes';
-import { isMounted } from './unnamed';
-import { mountText, NOBODY } from './unnamedNotes';
+import { isMounted, mountText, NOBODY } from './unnamed';
 
 /** What became of each chosen change, as it becomes known. */
 export class Results {

@@ -6,6 +6,8 @@ import { objectAt, textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import type { RunningTask } from '../runningTasks';
 import { withTimeLimit } from '../../shared/timeLimit';
+import type { RunHelpers } from '../../shared/docker/cluster/helperContainers';
+import { secretFiles } from '../containers/mountedFiles';
 
 /** Bytes that a secret may have (swarmkit api/validation/secrets.go). */
 export const MAX_SECRET_BYTES = 512_000;
@@ -121,4 +123,32 @@ async function firstBytes(output: AsyncIterable<Buffer>): Promise<Buffer> {
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
+}
+
+/**
+ * Reads the files with secrets that Compose projects mount from an engine's machine.
+ *
+ * @param engines by the name of their node
+ */
+export async function readSecretFiles(
+  definitions: readonly Definition[],
+  engines: ReadonlyMap<string, DockerEngine>,
+  helpers: RunHelpers,
+  { signal }: RunContext,
+): Promise<SecretValues> {
+  const result: SecretValues = { values: new Map(), missing: new Map() };
+  for (const { id, node, path } of secretFiles(definitions)) {
+    const engine = engines.get(node);
+    if (engine === undefined) continue;
+    try {
+      const helper = await helpers.on(engine);
+      const file = await helper.smallFile(path, MAX_SECRET_BYTES, signal);
+      if (file === undefined) result.missing.set(id, `${path} is no file, or too large.`);
+      else result.values.set(id, file.bytes);
+    } catch (error) {
+      if (signal.aborted || isCancellation(error)) throw error;
+      result.missing.set(id, messageOf(error));
+    }
+  }
+  return result;
 }

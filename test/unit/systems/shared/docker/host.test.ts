@@ -5,7 +5,7 @@ import {
   parseHost,
   usesTls,
 } from '../../../../../src/systems/shared/docker/engine/host';
-import { sshArguments, sshReason } from '../../../../../src/systems/shared/docker/engine/ssh';
+import { sshArguments, sshReason } from '../../../../../src/systems/shared/docker/engine/link';
 import { bindingOf, warningsOf } from '../../../../../src/systems/shared/docker/engine/fields';
 
 const text = (address: string): string => {

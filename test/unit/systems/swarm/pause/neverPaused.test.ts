@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import type { RunningContainer } from '../../../../../src/systems/swarm/pause/containers';
-import { whyNeverPaused } from '../../../../../src/systems/swarm/pause/neverPaused';
+import { whyNeverPaused, mountPort } from '../../../../../src/systems/swarm/pause/neverPaused';
 import { ownContainerIds } from '../../../../../src/systems/swarm/pause/ownContainer';
-import { mountPort } from '../../../../../src/systems/swarm/pause/vaultPort';
 
 const OWN = 'ab'.repeat(32);
 const container = (more: Partial<RunningContainer> = {}): RunningContainer => ({
