@@ -266,6 +266,7 @@ describe('Backups on a platform, in the editor', function () {
         encryption: { kind: 'none' },
         origin: { kind: 'manual' },
         system: {},
+        sha256: { stored: '0'.repeat(64) },
       };
       const backup = { manifest: { ...manifest, ...rest }, path: '/e.gz', state: 'present' };
       const row = item({ kind: 'backup', entry: entry('masters'), backup: backup as never });
