@@ -10,6 +10,7 @@ import { EntryChecker } from '../../shared/tar/entryChecker';
 import { isKeptTime } from '../../shared/tar/entryStates';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { ArchiveReader, type ArchiveListener } from './archiveReader';
+import { valueAt } from './jsonValues';
 import {
   isPlainContent,
   type ContentSummary,
@@ -19,7 +20,6 @@ import {
   type SwarmSummary,
 } from './layout';
 import type { Sums } from './contentReader';
-import { at } from './members';
 
 const ROWS: readonly (readonly [string, DefinitionKind])[] = [
   ['Service', 'service'],
@@ -46,8 +46,8 @@ class ReportFacts {
     const text = (found: unknown): string => (typeof found === 'string' ? found : '');
     this.servers.push({
       id: text(value['ID']),
-      address: text(at(value['Status'], 'Addr')),
-      voter: at(value['Spec'], 'Role') === 'manager',
+      address: text(valueAt(value, 'Status', 'Addr')),
+      voter: valueAt(value, 'Spec', 'Role') === 'manager',
     });
   }
 

@@ -107,11 +107,6 @@ function stackOfValue(value: Record<string, unknown>): string | undefined {
   );
 }
 
-/** A field of what may be an object. */
-export function at(value: unknown, field: string): unknown {
-  return isObject(value) && Object.hasOwn(value, field) ? value[field] : undefined;
-}
-
 /** Refuses what may not stand in an archive at all, each for its own reason. */
 export function refuseMember({ path, type }: TarEntry): ClusterBackupError {
   const shown = JSON.stringify(path.slice(0, 200));
