@@ -1,38 +1,26 @@
-import type { AdapterPlaces, ConnectedCluster, HostedAdapter } from '../../core/ports';
-import { planDcosBackup } from './backupPlan';
+import type { ConnectedCluster, AdapterPlaces, HostedAdapter } from '../../core/ports';
 import { DcosConnections } from './connections';
 import { exportGroups, liveText } from './export';
 import { readContents } from './exportContents';
 import { hostedBackups } from './hosted';
-import { countInventory, readStatus } from './status';
+import { planDcosBackup } from './plans';
+import { readStatus, countInventory } from './status';
 
 /** DC/OS Enterprise: its backup service, and Marathon beside it. */
-export const createDcosAdapter = (
+export function createDcosAdapter(
   cluster: ConnectedCluster,
-  _env: Readonly<Record<string, string | undefined>>,
+  _env: unknown,
   { state }: AdapterPlaces,
-): HostedAdapter => new DcosAdapter(new DcosConnections(cluster, state));
-
-class DcosAdapter implements HostedAdapter {
-  constructor(private readonly dcos: DcosConnections) {}
-
-  readonly status: HostedAdapter['status'] = (context) => readStatus(this.dcos, context);
-
-  readonly inventory: HostedAdapter['inventory'] = (context) => countInventory(this.dcos, context);
-
-  readonly planBackup: NonNullable<HostedAdapter['planBackup']> = (request, context) =>
-    planDcosBackup(this.dcos, request, context);
-
-  readonly backup: NonNullable<HostedAdapter['backup']> = (_request, context) =>
-    exportGroups(this.dcos, context);
-
-  readonly contents: NonNullable<HostedAdapter['contents']> = (context) =>
-    readContents(this.dcos, context);
-
-  readonly liveText: NonNullable<HostedAdapter['liveText']> = (id, context) =>
-    liveText(this.dcos, id, context);
-
-  readonly hosted: HostedAdapter['hosted'] = () => hostedBackups(this.dcos);
-
-  readonly close: HostedAdapter['close'] = () => this.dcos.close();
+): HostedAdapter {
+  const dcos = new DcosConnections(cluster, state);
+  return {
+    status: (context) => readStatus(dcos, context),
+    inventory: (context) => countInventory(dcos, context),
+    planBackup: (request, context) => planDcosBackup(dcos, request, context),
+    backup: (_request, context) => exportGroups(dcos, context),
+    contents: (context) => readContents(dcos, context),
+    liveText: (id, context) => liveText(dcos, id, context),
+    hosted: () => hostedBackups(dcos),
+    close: () => dcos.close(),
+  };
 }

@@ -1,18 +1,26 @@
 import type * as z from 'zod';
 import { defined } from '../../core/defined';
-import { isCancellation, isClusterBackupError } from '../../core/errors';
+import { hasCode, unlessCancelled, messageOf } from '../../core/errors';
+import type { RunContext } from '../../core/ports';
 import { isStatus, JsonApi } from '../shared/jsonApi';
 import type { ApiCommand, ApiErrors } from '../shared/jsonApi';
-import type { DcosTarget } from './login';
+import { PlatformTask } from '../shared/platformTask';
+import type { Platform } from '../shared/platformTask';
 import { dcosErrors } from './errors';
+import type { DcosTarget } from './login';
 import { expiryOf, tokensFor } from './login';
 import { answerSchema, backupsSchema, errorWords, versionSchema } from './wire';
 import type { WireBackup } from './wire';
 
 const BACKUPS = '/system/v1/backup/v1';
+const BUSY = /currently busy|lock is already held/i;
 const MARATHON = '/service/marathon';
 /** After these the edition tells more than the failure does. */
 const MAYBE_OPEN = /^dcos\.(badLogin|denied|noService|notDcos|tokenExpired)$/;
+
+/** After these nothing was begun. */
+const REFUSALS =
+  /^dcos\.(refused|busy|denied|badLogin|tokenExpired|openEdition|noService|limited|unknownBackup|badConnection)$|^http\.(unreachable|tls\w*|redirected|badCaFile)$/;
 
 /** What DC/OS says it is, without a login. */
 export interface DcosRelease {
@@ -62,22 +70,25 @@ export class DcosApi {
   /** Asks for a backup, once. @returns it, where the answer tells it @throws as `list` */
   create(label: string, signal: AbortSignal): Promise<WireBackup | undefined> {
     const path = `${BACKUPS}/create`;
-    return this.#command(
-      { method: 'POST', path, purpose: 'make a backup', body: { label } },
+    return this.#command({
+      method: 'POST',
+      path,
+      purpose: 'make a backup',
+      body: { label },
       signal,
-    );
+    });
   }
 
   /** Asks for a restore, once. @returns the backup or the restore, where the answer tells either @throws as `list` */
   restore(id: string, signal: AbortSignal): Promise<WireBackup | undefined> {
     const path = `${BACKUPS}/restore`;
-    return this.#command({ method: 'POST', path, purpose: `restore ${id}`, body: { id } }, signal);
+    return this.#command({ method: 'POST', path, purpose: `restore ${id}`, body: { id }, signal });
   }
 
   /** Asks for it to be deleted, once. @throws as `list` */
   async remove(id: string, signal: AbortSignal): Promise<void> {
     const path = `${BACKUPS}/delete`;
-    await this.#command({ method: 'DELETE', path, purpose: `delete ${id}`, body: { id } }, signal);
+    await this.#command({ method: 'DELETE', path, purpose: `delete ${id}`, body: { id }, signal });
   }
 
   /** Needs no login. @throws `dcos.*`, `http.*` */
@@ -104,15 +115,30 @@ export class DcosApi {
     return this.#told(() => this.#api.get({ path: MARATHON + path, purpose, signal }, schema));
   }
 
+  /** Work of the backup service. @param what for messages: "the backup foo" */
+  task(what: string, context: RunContext): PlatformTask {
+    const { silence } = this.target;
+    const platform: Platform = {
+      name: 'DC/OS',
+      where: this.where,
+      next: 'list the backups to see its status',
+      // While Marathon, Admin Router or a master restarts.
+      passing: /^dcos\.(failed|limited|notDcos|noService)$/,
+      isRefusal: (error) => hasCode(error, REFUSALS),
+      search: { looks: 3, patient: true },
+      pauses: { first: Math.min(1000, silence / 50), longest: Math.min(15_000, silence / 10) },
+      silence,
+      silent: dcosErrors.silent,
+    };
+    return new PlatformTask(platform, what, context);
+  }
+
   close(): Promise<void> {
     return this.#api.close();
   }
 
-  #command(
-    command: Omit<ApiCommand, 'signal'>,
-    signal: AbortSignal,
-  ): Promise<WireBackup | undefined> {
-    return this.#ofService(signal, () => this.#api.send({ ...command, signal }, answerSchema));
+  #command(command: ApiCommand): Promise<WireBackup | undefined> {
+    return this.#ofService(command.signal, () => this.#api.send(command, answerSchema));
   }
 
   /** What the backup service fails in may be that the open edition has none. */
@@ -120,11 +146,8 @@ export class DcosApi {
     try {
       return await this.#told(ask);
     } catch (error) {
-      if (!isClusterBackupError(error) || !MAYBE_OPEN.test(error.code)) throw error;
-      const release = await this.release(signal).catch((failure: unknown): DcosRelease => {
-        if (isCancellation(failure)) throw failure;
-        return {};
-      });
+      if (!hasCode(error, MAYBE_OPEN)) throw error;
+      const release = await this.release(signal).catch(unlessCancelled((): DcosRelease => ({})));
       if (release.variant !== 'open') throw error;
       const version = release.version === undefined ? '' : ` ${release.version}`;
       throw dcosErrors.openEdition({
@@ -139,7 +162,8 @@ export class DcosApi {
     try {
       return await ask();
     } catch (error) {
-      if (isBusy(error)) {
+      // The service does one thing at a time, and says so with a status of 500.
+      if (hasCode(error, 'dcos.failed') && BUSY.test(messageOf(error))) {
         throw dcosErrors.busy({
           message: `${this.where} is busy with another backup or restore.`,
           cause: error,
@@ -155,15 +179,6 @@ export class DcosApi {
       });
     }
   }
-}
-
-/** The service does one thing at a time, and says so with a status of 500. */
-function isBusy(error: unknown): boolean {
-  return (
-    isClusterBackupError(error) &&
-    error.code === 'dcos.failed' &&
-    /currently busy|lock is already held/i.test(error.message)
-  );
 }
 
 /** For an address; half a character of UTF-16 has no place there, and the rest of the id finds it. */

@@ -4,6 +4,7 @@ import type { KeyObject } from 'node:crypto';
 import type { ConnectedCluster } from '../../core/ports';
 import { readSmallFile, whyUnreadable } from '../../vault/smallFile';
 import { trusting } from '../shared/caFile';
+import { jsonSettings } from '../shared/jsonApi';
 import { DcosApi } from './api';
 import { dcosConnectionSchema } from './definition';
 import type { DcosConnection } from './definition';
@@ -48,21 +49,8 @@ export async function resolveDcos(
   const url = new URL(address);
   const where = `DC/OS "${cluster.name}" at ${url.origin}`;
   const login = await loginOf(cluster, connection);
-  return {
-    http: {
-      origin: url.origin,
-      pathPrefix: url.pathname.replace(/\/+$/, ''),
-      headers: { accept: 'application/json' },
-      tls: await trusting(where, caFile),
-      timeouts: {
-        connect: timeouts.connect * 1000,
-        headers: timeouts.headers * 1000,
-        idle: timeouts.idle * 1000,
-      },
-      where,
-    },
-    login,
-  };
+  const http = jsonSettings(address, where, await trusting(where, caFile), timeouts);
+  return { http, login, silence: timeouts.silence * 1000 };
 }
 
 /** @throws `dcos.badConnection` where it is not exactly one way to log in */

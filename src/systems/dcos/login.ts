@@ -1,13 +1,13 @@
 import { sign } from 'node:crypto';
 import * as z from 'zod';
 import { defined } from '../../core/defined';
-import { JsonApi } from '../shared/jsonApi';
+import type { HttpSettings } from '../shared/http';
+import { postLogin } from '../shared/jsonApi';
 import type { ApiErrors } from '../shared/jsonApi';
 import { sharedTokens, TokenKeeper } from '../shared/tokens';
 import type { Token } from '../shared/tokens';
 import { dcosErrors } from './errors';
 import { errorWords } from './wire';
-import type { HttpSettings } from '../shared/http';
 
 /** Milliseconds before its end at which a token is renewed: one holds for 5 days by default. */
 const MARGIN = 60_000;
@@ -45,30 +45,10 @@ async function logIn(
     login.kind === 'password'
       ? { uid, password: login.password }
       : { uid, token: loginToken(uid, login.privateKey, Date.now()) };
-  const api = new JsonApi({
-    http,
-    errors: loginErrors(login),
-    words: errorWords,
-    who: `"${uid}"`,
-    secrets: [secret, ...('token' in body ? [body.token] : [])],
-  });
-  try {
-    // Many wait for it, so no one's signal ends it; its time-outs do. It changes nothing and may be repeated.
-    const { signal } = new AbortController();
-    const path = '/acs/api/v1/auth/login';
-    const again = [502, 503, 504];
-    const answer = await api.send(
-      { method: 'POST', path, purpose: 'log in', body, again, signal },
-      loginSchema,
-    );
-    if (answer === undefined) {
-      throw dcosErrors.notDcos({ message: `${http.where} responds to the login without a token.` });
-    }
-    const expires = expiryOf(answer.token);
-    return { value: answer.token, ...defined({ expires }) };
-  } finally {
-    await api.close();
-  }
+  const secrets = [secret, ...('token' in body ? [body.token] : [])];
+  const target = { http, errors: loginErrors(login), words: errorWords, who: `"${uid}"`, secrets };
+  const { token } = await postLogin(target, { path: '/acs/api/v1/auth/login', body }, loginSchema);
+  return { value: token, ...defined({ expires: expiryOf(token) }) };
 }
 
 function loginErrors(login: DcosLogin): ApiErrors {
@@ -122,4 +102,6 @@ export type DcosLogin =
 export interface DcosTarget {
   http: HttpSettings;
   login: DcosLogin;
+  /** Milliseconds that a backup or restore may go without a change. */
+  silence: number;
 }

@@ -8,7 +8,7 @@ import type { DcosApi } from './api';
 import { dcosErrors } from './errors';
 import * as z from 'zod';
 
-const GROUPS = '/v2/groups?embed=group.groups&embed=group.apps&embed=group.pods';
+export const GROUPS = '/v2/groups?embed=group.groups&embed=group.apps&embed=group.pods';
 /** Besides, how many tasks run: for people, never in an export. */
 const WITH_COUNTS = `${GROUPS}&embed=group.apps.counts`;
 

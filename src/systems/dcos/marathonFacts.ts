@@ -1,11 +1,13 @@
 import * as z from 'zod';
-import { isCancellation } from '../../core/errors';
+import { unlessCancelled } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
-import { isTooDeep } from './marathon/tree';
 import type { DcosApi } from './api';
+import { GROUPS } from './marathon';
+import { isTooDeep } from './marathon/tree';
 
 const MAX_TEXT = 4096;
 const text = z.string().max(MAX_TEXT).optional().catch(undefined);
+const texts = z.array(z.string()).catch([]);
 
 /** `GET /v2/info` (d2iq-archive/marathon docs/docs/rest-api/public/api/v2/info.raml) */
 const infoSchema = z.looseObject({ version: text, leader: text });
@@ -13,7 +15,7 @@ const infoSchema = z.looseObject({ version: text, leader: text });
 /** `GET /v2/deployments`: those in progress. */
 const deploymentsSchema = z
   .array(
-    z.looseObject({ id: text, affectedApps: texts(), affectedPods: texts() }).transform((one) => ({
+    z.looseObject({ id: text, affectedApps: texts, affectedPods: texts }).transform((one) => ({
       id: one.id ?? '',
       affects: [...one.affectedApps, ...one.affectedPods],
     })),
@@ -40,14 +42,6 @@ const rootSchema = z
   .refine((value) => !isTooDeep(value), 'nested too deep')
   .pipe(groupSchema);
 
-function texts() {
-  return z
-    .array(z.string())
-    .optional()
-    .catch(undefined)
-    .transform((list) => list ?? []);
-}
-
 export interface MarathonInfo {
   version?: string | undefined;
   /** `host:port` of the leading instance. */
@@ -59,27 +53,16 @@ export function marathonInfo(api: DcosApi, { signal }: RunContext): Promise<Mara
   return api.marathon('/v2/info', 'report the status of Marathon', infoSchema, signal);
 }
 
-/** What Marathon deploys right now; undefined where it can't be read. */
-export async function deployments(
-  api: DcosApi,
-  { signal, log }: RunContext,
-): Promise<{ id: string; affects: string[] }[] | undefined> {
-  try {
-    return await api.marathon(
-      '/v2/deployments',
-      'list Marathon’s deployments',
-      deploymentsSchema,
-      signal,
-    );
-  } catch (error) {
-    if (isCancellation(error)) throw error;
-    const why = error instanceof Error ? error.message : String(error);
-    log.warn(`It is not known whether Marathon has deployments under way: ${why}`);
-    return undefined;
-  }
+/** What Marathon deploys right now. If that can't be read, the log says so. */
+export function deployments(api: DcosApi, { signal, log }: RunContext) {
+  const purpose = 'list Marathon’s deployments';
+  return api.marathon('/v2/deployments', purpose, deploymentsSchema, signal).catch(
+    unlessCancelled((why) => {
+      log.warn(`It is not known whether Marathon has deployments under way: ${why}`);
+      return undefined;
+    }),
+  );
 }
-
-const GROUPS = '/v2/groups?embed=group.groups&embed=group.apps&embed=group.pods';
 
 /** How many apps, pods and groups besides the root there are. @throws `dcos.*`, `http.*` */
 export async function countGroups(

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { parseJson } from '../shared/jsonApi';
 import { isTooDeep } from './marathon/tree';
 
 /*
@@ -156,15 +157,7 @@ const errorSchema = z.looseObject({
  * `{"message"}` of Marathon; undefined where it is none of these.
  */
 export function errorWords(text: string): string | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-  const parsed = errorSchema.safeParse(value);
-  if (!parsed.success) return undefined;
-  const { errors = [], title, description, message } = parsed.data;
+  const { errors = [], title, description, message } = parseJson(text, errorSchema) ?? {};
   const said = [...errors.map(textOf), title, description, message];
   return said.filter((word) => word !== undefined && word !== '').join('; ') || undefined;
 }

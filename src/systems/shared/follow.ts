@@ -11,10 +11,10 @@ export interface Followed<T> {
   pauses: { first: number; longest: number };
   /** How long nothing may change, nor be heard. */
   silence: number;
-  /** Told after each look: what was seen, or the failure that may pass, and the time since the start. */
-  told(now: { seen: T | undefined; trouble: unknown; elapsed: number }): void;
+  /** Called after each look: what was seen, or the failure that may pass, and the time since the start. */
+  report(now: { seen: T | undefined; trouble: unknown; elapsed: number }): void;
   /** What is thrown once it has been silent too long. */
-  silent(last: { seen: T | undefined; trouble: unknown }): Error;
+  silent(last: { seen: T | undefined; trouble: unknown }): unknown;
   /** What is thrown when the person cancels: the platform may go on by itself. */
   cancelled(error: unknown): unknown;
   signal: AbortSignal;
@@ -49,7 +49,7 @@ export async function follow<T>(followed: Followed<T>): Promise<T> {
       if (!followed.passes(error)) throw error;
       trouble = error;
     }
-    followed.told({ seen: last.seen, trouble, elapsed: now() - begun });
+    followed.report({ seen: last.seen, trouble, elapsed: now() - begun });
     if (trouble === undefined && last.seen !== undefined && followed.isOver(last.seen)) {
       return last.seen;
     }

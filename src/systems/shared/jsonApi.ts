@@ -4,7 +4,7 @@ import type * as z from 'zod';
 import type { ClusterBackupError, ErrorOccurrence } from '../../core/errors';
 import { redact } from '../../core/redact';
 import { HttpClient, HttpStatusError } from './http';
-import type { HttpReply, HttpSettings } from './http';
+import type { HttpReply, HttpSettings, TlsSettings } from './http';
 import { retryAfter, withRetries } from './retry';
 import type { TokenKeeper } from './tokens';
 
@@ -120,10 +120,7 @@ export class JsonApi {
           });
           return reply.text;
         },
-        (error) =>
-          error instanceof HttpStatusError && [429, ...again].includes(error.status)
-            ? { after: retryAfter(error.headers['retry-after'], Date.now()) }
-            : undefined,
+        repeatAt([429, ...again]),
         signal,
       );
     const text = await this.#authorised(command, once);
@@ -211,6 +208,56 @@ export class JsonApi {
     const line = said.replace(/\s+/g, ' ').trim();
     return redact(line === '' ? 'no text' : line, this.#secrets).slice(0, 300);
   }
+}
+
+/** How a JSON API at an address is reached. @param timeouts in seconds */
+export function jsonSettings(
+  address: string,
+  where: string,
+  tls: TlsSettings,
+  { connect, headers, idle }: HttpSettings['timeouts'],
+): HttpSettings {
+  const { origin, pathname } = new URL(address);
+  const pathPrefix = pathname.replace(/\/+$/, '');
+  const timeouts = { connect: connect * 1000, headers: headers * 1000, idle: idle * 1000 };
+  return { origin, pathPrefix, headers: { accept: 'application/json' }, tls, timeouts, where };
+}
+
+/** Posts a login on a connection of its own. @throws the target's `ApiErrors`, `http.*` */
+export async function postLogin<T extends z.ZodType>(
+  target: JsonApiTarget,
+  request: Pick<ApiCommand, 'path' | 'body'>,
+  schema: T,
+): Promise<z.infer<T>> {
+  const api = new JsonApi(target);
+  // Many may wait for it, so only its time limits end it. It changes nothing and may be repeated.
+  const { signal } = new AbortController();
+  const command = { ...request, purpose: 'log in', again: [502, 503, 504], signal };
+  const answer = await api.send({ ...command, method: 'POST' }, schema).finally(() => api.close());
+  if (answer !== undefined) return answer;
+  throw target.errors.notApi({ message: `${api.where} responds to the login without a token.` });
+}
+
+/** For `withRetries`: repeats after these statuses, as late as `Retry-After` asks. */
+export function repeatAt(statuses: readonly number[]) {
+  return (error: unknown) =>
+    error instanceof HttpStatusError && statuses.includes(error.status)
+      ? { after: retryAfter(error.headers['retry-after'], Date.now()) }
+      : undefined;
+}
+
+/** Undefined if the text is not JSON of that format. */
+export function parseJson<T extends z.ZodType>(text: string, schema: T): z.infer<T> | undefined {
+  try {
+    return schema.safeParse(JSON.parse(text)).data;
+  } catch {
+    return undefined;
+  }
+}
+
+/** For `catch`: undefined after status 404. Any other failure is thrown again. */
+export function ifNotFound(error: unknown): undefined {
+  if (!isStatus(error, 404)) throw error;
 }
 
 function isPage(text: string): boolean {

@@ -1,7 +1,7 @@
 import { errorTable } from '../../core/errors';
 import { readBundleHost, readTls, tlsFilesIn } from '../shared/docker/engine/dockerFiles';
 import type { HttpSettings } from '../shared/http';
-import { isStatus, JsonApi } from '../shared/jsonApi';
+import { JsonApi, jsonSettings, ifNotFound, postLogin } from '../shared/jsonApi';
 import { TokenKeeper } from '../shared/tokens';
 import {
   apiBackupSchema,
@@ -131,18 +131,7 @@ export async function resolveApi({ cluster, connection }: UcpConnections): Promi
     ...(apiUser === undefined ? { cert: bundle.cert, key: bundle.key } : {}),
   };
   return {
-    http: {
-      origin: url.origin,
-      pathPrefix: url.pathname.replace(/\/+$/, ''),
-      headers: { accept: 'application/json' },
-      tls: await readTls(where, files, undefined, false),
-      timeouts: {
-        connect: timeouts.connect * 1000,
-        headers: timeouts.headers * 1000,
-        idle: timeouts.idle * 1000,
-      },
-      where,
-    },
+    http: jsonSettings(address, where, await readTls(where, files, undefined, false), timeouts),
     login: apiUser === undefined ? undefined : { user: apiUser, password: password ?? '' },
   };
 }
@@ -196,17 +185,10 @@ export class UcpApi {
   }
 
   /** One of them; undefined where it is not known. @throws `ucp.api*`, `ucp.notUcp`, `http.*` */
-  async one(id: string, signal: AbortSignal): Promise<ApiBackup | undefined> {
+  one(id: string, signal: AbortSignal): Promise<ApiBackup | undefined> {
     const path = `/api/ucp/backup/${encodeURIComponent(id)}`;
-    try {
-      return await this.#api.get(
-        { path, purpose: `show the status of backup ${id}`, signal },
-        apiBackupSchema,
-      );
-    } catch (error) {
-      if (isStatus(error, 404)) return undefined;
-      throw error;
-    }
+    const purpose = `show the status of backup ${id}`;
+    return this.#api.get({ path, purpose, signal }, apiBackupSchema).catch(ifNotFound);
   }
 
   /**
@@ -253,29 +235,8 @@ async function logIn(
   { user, password }: NonNullable<ApiTarget['login']>,
 ): Promise<{ value: string }> {
   const { apiLogin } = ucpApiErrors;
-  const api = new JsonApi({
-    http,
-    errors: { ...ERRORS, denied: apiLogin, refused: apiLogin },
-    words: errorWords,
-    who: `"${user}"`,
-    secrets: [password],
-  });
-  try {
-    // Whoever waits for it may cancel; its own time-outs end it. It changes nothing and may be repeated.
-    const { signal } = new AbortController();
-    const body = { username: user, password };
-    const again = [502, 503, 504];
-    const answer = await api.send(
-      { method: 'POST', path: '/auth/login', purpose: 'log in', body, again, signal },
-      loginSchema,
-    );
-    if (answer === undefined) {
-      throw ucpApiErrors.notUcp({
-        message: `${http.where} responds to the login without a token.`,
-      });
-    }
-    return { value: answer.auth_token };
-  } finally {
-    await api.close();
-  }
+  const errors = { ...ERRORS, denied: apiLogin, refused: apiLogin };
+  const target = { http, errors, words: errorWords, who: `"${user}"`, secrets: [password] };
+  const request = { path: '/auth/login', body: { username: user, password } };
+  return { value: (await postLogin(target, request, loginSchema)).auth_token };
 }

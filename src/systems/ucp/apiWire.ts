@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { parseJson } from '../shared/jsonApi';
 
 /*
  * Answers of the product's HTTP API, from 3.2 on: docker/docs ee/admin/backup/back-up-ucp.md, ee/ucp/user-access/cli.md.
@@ -111,15 +112,7 @@ export interface ApiBackupRequest {
 
 /** The words of an error's JSON: `{"message"}` or `{"errors": [{"message"}]}`; undefined where it is none of these. */
 export function errorWords(body: string): string | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(body);
-  } catch {
-    return undefined;
-  }
-  const parsed = errorSchema.safeParse(value);
-  if (!parsed.success) return undefined;
-  const { message, error, errors } = parsed.data;
+  const { message, error, errors } = parseJson(body, errorSchema) ?? {};
   const said = errors?.map((one) => [one.message, one.detail].filter(isText).join(': '));
   return [message, error, ...(said ?? [])].filter(isText).join('; ') || undefined;
 }

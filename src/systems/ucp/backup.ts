@@ -1,6 +1,7 @@
 import { defined } from '../../core/defined';
 import { coreErrors, isCancellation } from '../../core/errors';
 import type { PlanLine } from '../../core/plan';
+import { info, blocker } from '../../core/planLines';
 import type { BackupRequest, BackupSource, RunContext, SnapshotReport } from '../../core/ports';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
 import { isStatus } from '../shared/docker/engine/errors';
@@ -35,26 +36,25 @@ export async function hindranceLines(
     const isLeft = left.some(({ run, alive }) => run === runOf(container) && !alive);
     lines.push(
       isLeft
-        ? {
-            severity: 'info',
-            code: 'ucp.leftOver',
-            title: `An interrupted run has left its container on ${name}, which will be removed first`,
-          }
-        : {
-            severity: 'blocker',
-            code: 'ucp.busy',
-            title: `Another UCP command has a container on ${name}`,
-            detail: busyText(name, container),
-          },
+        ? info(
+            'ucp.leftOver',
+            `An interrupted run has left its container on ${name}, which will be removed first`,
+          )
+        : blocker(
+            'ucp.busy',
+            `Another UCP command has a container on ${name}`,
+            busyText(name, container),
+          ),
     );
   }
   if (!(await hasImage(on.engine, version.image, signal))) {
-    lines.push({
-      severity: 'blocker',
-      code: 'ucp.imageMissing',
-      title: `The engine on ${on.name} has no image ${version.image}`,
-      detail: `On ${on.name}: docker pull ${version.image}`,
-    });
+    lines.push(
+      blocker(
+        'ucp.imageMissing',
+        `The engine on ${on.name} has no image ${version.image}`,
+        `On ${on.name}: docker pull ${version.image}`,
+      ),
+    );
   }
   return lines;
 }

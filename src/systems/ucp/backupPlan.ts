@@ -1,8 +1,9 @@
 import type { PlanLine } from '../../core/plan';
+import { info, warning, applying, blockerOf } from '../../core/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../core/ports';
 import { passphraseFor, hindranceLines } from './backup';
 import type { UcpConnections } from './connections';
-import { blockerOf, hostedLines } from './hostedCreate';
+import { hostedLines } from './hostedCreate';
 import {
   candidates,
   hindrance,
@@ -53,29 +54,22 @@ export async function planUcpBackup(
 
 function stopLines(version: UcpVersion, { name }: Candidate, found: UcpManagers): PlanLine[] {
   if (!version.stops) {
-    return [
-      {
-        severity: 'info',
-        code: 'ucp.nothingStops',
-        title: 'Nothing is stopped: UCP and all workloads continue to run',
-      },
-    ];
+    return [info('ucp.nothingStops', 'Nothing is stopped: UCP and all workloads continue to run')];
   }
   const lines: PlanLine[] = [
-    {
-      severity: 'warning',
-      code: 'ucp.stops',
-      title: `The containers of UCP on ${name} are stopped during the backup`,
-      detail:
-        'Open connections through that manager (exec, logs, events, attach) are closed. Workloads continue to run.',
-    },
+    warning(
+      'ucp.stops',
+      `The containers of UCP on ${name} are stopped during the backup`,
+      'Open connections through that manager (exec, logs, events, attach) are closed. Workloads continue to run.',
+    ),
   ];
   if (managersOf(found) < 2) {
-    lines.push({
-      severity: 'warning',
-      code: 'ucp.singleManager',
-      title: 'It is the only manager: the web UI and client bundles do not work during the backup',
-    });
+    lines.push(
+      warning(
+        'ucp.singleManager',
+        'It is the only manager: the web UI and client bundles do not work during the backup',
+      ),
+    );
   }
   return lines;
 }
@@ -96,24 +90,19 @@ function managerLines(asked: string | undefined, on: Candidate, found: UcpManage
         : on.leader
           ? 'It is the leader, but the other managers are less healthy.'
           : 'It is healthy, and not the leader of the swarm.';
-  return [
-    {
-      severity: 'info',
-      code: 'ucp.manager',
-      title: `The backup is made on ${on.name}`,
-      detail: `${reason} All managers have the same data, so one is enough.`,
-    },
-    ...(why === undefined
-      ? []
-      : [
-          {
-            severity: 'warning' as const,
-            code: 'ucp.unhealthy',
-            title: `A backup of ${on.name} may fail or be incomplete`,
-            detail: `${why.charAt(0).toUpperCase()}${why.slice(1)}.`,
-          },
-        ]),
-  ];
+  return applying(
+    info(
+      'ucp.manager',
+      `The backup is made on ${on.name}`,
+      `${reason} All managers have the same data, so one is enough.`,
+    ),
+    why !== undefined &&
+      warning(
+        'ucp.unhealthy',
+        `A backup of ${on.name} may fail or be incomplete`,
+        `${why.charAt(0).toUpperCase()}${why.slice(1)}.`,
+      ),
+  );
 }
 
 function versionLines(version: UcpVersion, { managers }: UcpManagers): PlanLine[] {
@@ -121,28 +110,20 @@ function versionLines(version: UcpVersion, { managers }: UcpManagers): PlanLine[
     controller === undefined ? [] : [`${name}: ${controller.version ?? 'unknown'}`],
   );
   const isOne = new Set(managers.flatMap(({ controller }) => controller?.version ?? [])).size < 2;
-  return [
-    ...(isOne
-      ? []
-      : [
-          {
-            severity: 'warning' as const,
-            code: 'ucp.versionsDiffer',
-            title: 'The managers run different versions: an update may be under way',
-            detail: versions.join(', '),
-          },
-        ]),
-    ...(version.described
-      ? []
-      : [
-          {
-            severity: 'warning' as const,
-            code: 'ucp.newVersion',
-            title: `${version.title} is newer than the versions that Cluster Backup supports`,
-            detail: 'It is backed up like version 3.9.',
-          },
-        ]),
-  ];
+  return applying(
+    !isOne &&
+      warning(
+        'ucp.versionsDiffer',
+        'The managers run different versions: an update may be under way',
+        versions.join(', '),
+      ),
+    !version.described &&
+      warning(
+        'ucp.newVersion',
+        `${version.title} is newer than the versions that Cluster Backup supports`,
+        'It is backed up like version 3.9.',
+      ),
+  );
 }
 
 function encryptionLines(
@@ -156,12 +137,11 @@ function encryptionLines(
     if (passphrase === undefined) {
       if (request.encryption !== undefined && request.encryption.kind !== 'none') return [];
       return [
-        {
-          severity: 'warning',
-          code: 'ucp.notEncrypted',
-          title: 'The backup is not encrypted, but contains private keys and password hashes',
-          detail: 'Configure `encryption` for the cluster.',
-        },
+        warning(
+          'ucp.notEncrypted',
+          'The backup is not encrypted, but contains private keys and password hashes',
+          'Configure `encryption` for the cluster.',
+        ),
       ];
     }
     checkPassphrase(version, passphrase);
@@ -169,22 +149,19 @@ function encryptionLines(
     return [blockerOf(error)];
   }
   return [
-    {
-      severity: 'warning',
-      code: 'ucp.passphraseShown',
-      title: `The passphrase is visible in the command line of a container on ${name} during the backup`,
-      detail:
-        'Anyone with access to that engine can read it with docker inspect. To keep the passphrase on this machine, set `encryptedBy` to `us`.',
-    },
+    warning(
+      'ucp.passphraseShown',
+      `The passphrase is visible in the command line of a container on ${name} during the backup`,
+      'Anyone with access to that engine can read it with docker inspect. To keep the passphrase on this machine, set `encryptedBy` to `us`.',
+    ),
   ];
 }
 
 function notIncluded(version: UcpVersion): PlanLine {
   const also = version.rule === 'current' ? ', metrics, certificates of single nodes' : '';
-  return {
-    severity: 'info',
-    code: 'ucp.notIncluded',
-    title: 'The backup does not contain what runs on the swarm',
-    detail: `Services, stacks, networks, configs, secrets and volumes of the swarm, images and the registry (DTR, MSR)${also}. Also back up the swarm.`,
-  };
+  return info(
+    'ucp.notIncluded',
+    'The backup does not contain what runs on the swarm',
+    `Services, stacks, networks, configs, secrets and volumes of the swarm, images and the registry (DTR, MSR)${also}. Also back up the swarm.`,
+  );
 }

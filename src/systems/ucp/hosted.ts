@@ -1,5 +1,5 @@
 import { defined } from '../../core/defined';
-import { isCancellation } from '../../core/errors';
+import { isCancellation, messageOf } from '../../core/errors';
 import type { BackupSource, HostedBackups, RunContext } from '../../core/ports';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
 import { RunHelpers } from '../shared/docker/cluster/helperContainers';
@@ -8,7 +8,14 @@ import { singleFile } from '../shared/tar/singleFile';
 import { resolveApi, UcpApi, ucpApiErrors } from './api';
 import type { ApiBackup } from './apiWire';
 import type { UcpConnections } from './connections';
-import { engineOf, fetchable, hostedBackup, newestFirst, placeOf } from './hostedBackup';
+import {
+  engineOf,
+  fetchable,
+  hostedBackup,
+  newestFirst,
+  placeOf,
+  reachEngines,
+} from './hostedBackup';
 import { createHosted } from './hostedCreate';
 import { lookInstalled } from './installed';
 import { versionOf } from './versions';
@@ -103,7 +110,7 @@ async function installedVersion(
     return (await lookInstalled(engine, context)).version ?? (await api.version(context.signal));
   } catch (error) {
     if (isCancellation(error)) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     context.log.warn(`The version is not known: ${reason}`);
     return undefined;
   }
@@ -156,21 +163,14 @@ function originOf(
 export function hostedBackups(ucp: UcpConnections): HostedBackups {
   const asked = async <T>(run: (api: UcpApi) => Promise<T>): Promise<T> => {
     const api = new UcpApi(await resolveApi(ucp));
-    try {
-      return await run(api);
-    } finally {
-      await api.close();
-    }
+    return run(api).finally(() => api.close());
   };
   return {
-    list: ({ signal, log }) =>
+    list: (context) =>
       asked(async (api) => {
         const [list, reached] = await Promise.all([
-          api.list(signal),
-          ucp.engines.reach(signal, log, { anyMain: true }).catch((error: unknown) => {
-            if (isCancellation(error)) throw error;
-            return `Could not connect to any configured engine: ${error instanceof Error ? error.message : String(error)}`;
-          }),
+          api.list(context.signal),
+          reachEngines(ucp, context),
         ]);
         const backups = newestFirst(list).map((backup) =>
           hostedBackup(backup, fetchable(backup, reached)),

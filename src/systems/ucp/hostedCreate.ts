@@ -1,13 +1,27 @@
-import { isCancellation, isClusterBackupError } from '../../core/errors';
+import { hasCode, unlessCancelled } from '../../core/errors';
 import type { HostedBackup } from '../../core/model';
 import type { PlanLine } from '../../core/plan';
+import { blocker, applying, info, warning, blockerOf } from '../../core/planLines';
 import type { BackupRequest, RunContext } from '../../core/ports';
+import type { Platform } from '../shared/platformTask';
+import { PlatformTask } from '../shared/platformTask';
 import { ucpApiErrors, type UcpApi } from './api';
 import type { ApiBackup, ApiBackupRequest } from './apiWire';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
-import { fetchable, followBackup, goesOn, hostedBackup, stateOf } from './hostedBackup';
+import { fetchable, hostedBackup, stateOf, reachEngines } from './hostedBackup';
 import { checkPassphrase, type UcpVersion } from './versions';
+
+const UCP: Omit<Platform, 'where' | 'silence'> = {
+  name: 'UCP',
+  next: 'list the backups on the managers to see its status',
+  // Controllers restart, and load balancers change over.
+  passing: /^ucp\.(apiFailed|apiLimited|notUcp)$/,
+  isRefusal: (error) => hasCode(error, /^ucp\.api(Refused|Denied|Login|TooOld)$/),
+  search: { looks: 1, patient: false },
+  pauses: { first: 250, longest: 10_000 },
+  silent: ucpApiErrors.hostedSilent,
+};
 
 /**
  * Has the product make a backup that stays on a manager, and follows it to its end.
@@ -28,7 +42,7 @@ export async function createHosted(
     });
   }
   context.progress({ phase: 'Listing the backups of UCP' });
-  const known = await api.list(signal);
+  let known = await api.list(signal);
   refuseBusy(api, known);
   const fileName = fileNameFor(
     ucp.cluster.name,
@@ -39,22 +53,34 @@ export async function createHosted(
   const { why, ...locked } = lockOf(ucp, request);
   const note = why && `The file is stored unencrypted on the manager's disk. ${why}.`;
   if (note !== undefined) context.log.warn(note);
-  context.progress({ phase: `UCP is starting ${fileName}` });
   const sent: ApiBackupRequest = { fileName, hostPath: apiFolder, includeLogs: true, ...locked };
-  const id = await begin(api, sent, context);
-  const done = await followBackup(api, id, fileName, timeouts.silence * 1000, context);
+  const platform = { ...UCP, where: api.where, silence: timeouts.silence * 1000 };
+  const task = new PlatformTask(platform, `the backup ${fileName}`, context);
+  const id = await task.start({
+    send: () => api.create(sent, signal),
+    find: async (lost) => {
+      // If both fail, the failure of the request is reported.
+      known = await api.list(signal).catch(lost && unlessCancelled(() => []));
+      return known.find((backup) => backup.fileName === fileName)?.id;
+    },
+    unconfirmed: (lost) => {
+      refuseBusy(api, known, lost);
+      const message = `${api.where} accepted the request for ${task.what}, but does not list it.`;
+      return lost ?? ucpApiErrors.notUcp({ message });
+    },
+  });
+  const done = await task.follow({
+    look: () => api.one(id, signal),
+    isOver: (seen) => ['ready', 'failed'].includes(stateOf(seen)),
+    status: ({ state, nodeLocation }) => `${state || 'none'} on ${nodeLocation || 'a manager'}`,
+    vanished: ucpApiErrors.hostedUnknown,
+  });
   if (stateOf(done) === 'failed') {
     throw ucpApiErrors.hostedFailed({
       message: `The backup ${fileName} on ${done.nodeLocation || 'the manager'} failed: ${done.shortError.trim() || 'no reason given'}.`,
     });
   }
-  const reached = await ucp.engines
-    .reach(signal, context.log, { anyMain: true })
-    .catch((error: unknown) => {
-      if (isCancellation(error)) throw error;
-      return 'Could not connect to any configured engine.';
-    });
-  const backup = hostedBackup(done, fetchable(done, reached));
+  const backup = hostedBackup(done, fetchable(done, await reachEngines(ucp, context)));
   return note === undefined ? backup : { ...backup, facts: [...backup.facts, ['Note', note]] };
 }
 
@@ -67,40 +93,6 @@ function refuseBusy(api: UcpApi, known: readonly ApiBackup[], cause?: unknown): 
     message: `${api.where} is making the backup ${running.fileName || running.id}${since}, and makes only one at a time.`,
     next: 'Wait until it has finished: the list of backups on the managers shows its status.',
     cause,
-  });
-}
-
-/** After these nothing was begun. */
-const ANSWERS_NO = ['ucp.apiRefused', 'ucp.apiDenied', 'ucp.apiLogin', 'ucp.apiTooOld'];
-
-/** Sends the request. Where no answer comes, the list tells whether it was taken. */
-async function begin(api: UcpApi, request: ApiBackupRequest, context: RunContext): Promise<string> {
-  const { signal } = context;
-  const find = (list: readonly ApiBackup[]) =>
-    list.find(({ fileName }) => fileName === request.fileName)?.id;
-  let failure: Error | undefined;
-  try {
-    const id = await api.create(request, signal);
-    if (id !== undefined) return id;
-  } catch (error) {
-    if (signal.aborted) throw goesOn(request.fileName, error);
-    failure = error instanceof Error ? error : new Error(String(error));
-  }
-  const code = isClusterBackupError(failure) ? failure.code : '';
-  if (failure !== undefined && ANSWERS_NO.includes(code)) throw failure;
-  let now: ApiBackup[] = [];
-  try {
-    now = await api.list(signal);
-  } catch (error) {
-    if (isCancellation(error)) throw goesOn(request.fileName, error);
-    if (failure === undefined) throw error;
-  }
-  const id = find(now);
-  if (id !== undefined) return id;
-  refuseBusy(api, now, failure);
-  if (failure !== undefined) throw failure;
-  throw ucpApiErrors.notUcp({
-    message: `${api.where} accepted the request for the backup ${request.fileName}, but does not list it.`,
   });
 }
 
@@ -147,32 +139,25 @@ export function hostedLines(
 ): PlanLine[] {
   if (!version.choosesPassphrase) {
     return [
-      {
-        severity: 'blocker',
-        code: 'ucp.noBackupApi',
-        title: `${version.title} can’t make backups over its HTTP API: this needs 3.2 or later`,
-      },
+      blocker(
+        'ucp.noBackupApi',
+        `${version.title} can’t make backups over its HTTP API: this needs 3.2 or later`,
+      ),
     ];
   }
-  return [
-    ...(request.on === undefined
-      ? []
-      : [
-          {
-            severity: 'blocker' as const,
-            code: 'ucp.anyManager',
-            title:
-              'You can’t choose a manager for backups over the HTTP API: the one that responds writes the backup',
-          },
-        ]),
+  return applying(
+    request.on !== undefined &&
+      blocker(
+        'ucp.anyManager',
+        'You can’t choose a manager for backups over the HTTP API: the one that responds writes the backup',
+      ),
     ...lockLines(ucp, request, version),
-    {
-      severity: 'info',
-      code: 'ucp.staysThere',
-      title: 'The backup is written to a manager’s disk and stays there',
-      detail: 'Nothing is stopped: UCP and all workloads continue to run.',
-    },
-  ];
+    info(
+      'ucp.staysThere',
+      'The backup is written to a manager’s disk and stays there',
+      'Nothing is stopped: UCP and all workloads continue to run.',
+    ),
+  );
 }
 
 function lockLines(
@@ -183,12 +168,11 @@ function lockLines(
   const { passphrase, why } = lockOf(ucp, request);
   if (passphrase === undefined) {
     return [
-      {
-        severity: 'warning',
-        code: 'ucp.unencryptedThere',
-        title: 'The file is stored unencrypted on the manager’s disk, and contains private keys',
-        detail: `${why ?? ''}. To encrypt it, set "encryptedBy": "product" and configure a passphrase.`,
-      },
+      warning(
+        'ucp.unencryptedThere',
+        'The file is stored unencrypted on the manager’s disk, and contains private keys',
+        `${why ?? ''}. To encrypt it, set "encryptedBy": "product" and configure a passphrase.`,
+      ),
     ];
   }
   try {
@@ -197,11 +181,4 @@ function lockLines(
   } catch (error) {
     return [blockerOf(error)];
   }
-}
-
-/** An error of ours as a line that stops a backup; any other is thrown. */
-export function blockerOf(error: unknown): PlanLine {
-  if (!isClusterBackupError(error)) throw error;
-  const { code, message, next } = error;
-  return { severity: 'blocker', code, title: message.replace(/\.$/, ''), detail: next };
 }

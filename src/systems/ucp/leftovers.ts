@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isCancellation } from '../../core/errors';
+import { isCancellation, messageOf } from '../../core/errors';
 import type { Log, RunContext } from '../../core/ports';
 import { listText } from '../../text/figures';
 import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
@@ -107,7 +107,7 @@ export async function startParts(
       log.info(`Started ${name} on ${engine.where} again.`);
     } catch (error) {
       if (isStatus(error, 404)) continue;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       problems.push(`${name} can't be started again yet: ${reason}`);
     }
   }
@@ -220,7 +220,7 @@ async function finish(
     };
   } catch (error) {
     if (isCancellation(error)) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     return {
       done: [],
       problems: [`Could not clean up after a ${command} on ${node}: ${reason}`],

@@ -1,5 +1,6 @@
 import { defined } from '../../core/defined';
 import type { PlanLine, PlanQuestion } from '../../core/plan';
+import { blocker, warning, info } from '../../core/planLines';
 import { isAtLeast } from './productImages';
 import { hostAddress, isHostAddress, type RestoreFacts, type SwarmManager } from './restoreFacts';
 import { decideImage } from './restoreImage';
@@ -12,41 +13,35 @@ export function membership(facts: RestoreFacts): PlanLine[] {
       return newSwarm(facts);
     case 'locked':
       return [
-        {
-          severity: 'blocker',
-          code: 'ucp.locked',
-          title: `The engine of ${node} is locked`,
-          detail: 'Unlock it first: docker swarm unlock',
-        },
+        blocker(
+          'ucp.locked',
+          `The engine of ${node} is locked`,
+          'Unlock it first: docker swarm unlock',
+        ),
       ];
     case 'worker':
       return [
-        {
-          severity: 'blocker',
-          code: 'ucp.worker',
-          title: `${node} is a worker of a swarm`,
-          detail:
-            'A restore runs on a manager, or on an engine that is not in a swarm. Configure the engine of a manager.',
-        },
+        blocker(
+          'ucp.worker',
+          `${node} is a worker of a swarm`,
+          'A restore runs on a manager, or on an engine that is not in a swarm. Configure the engine of a manager.',
+        ),
       ];
     case 'noQuorum':
       return [
-        {
-          severity: 'blocker',
-          code: 'ucp.noQuorum',
-          title: `The swarm of ${node} has no quorum`,
-          detail:
-            'First recover the quorum with "Recover Cluster…", or with `recover` on the command line.',
-        },
+        blocker(
+          'ucp.noQuorum',
+          `The swarm of ${node} has no quorum`,
+          'First recover the quorum with "Recover Cluster…", or with `recover` on the command line.',
+        ),
       ];
     case 'pending':
       return [
-        {
-          severity: 'blocker',
-          code: 'ucp.swarmPending',
-          title: `The engine of ${node} is in an unclear swarm state`,
-          detail: `${swarm.error ?? 'It is joining a swarm, or failed to join.'} Wait, or leave: docker swarm leave --force`,
-        },
+        blocker(
+          'ucp.swarmPending',
+          `The engine of ${node} is in an unclear swarm state`,
+          `${swarm.error ?? 'It is joining a swarm, or failed to join.'} Wait, or leave: docker swarm leave --force`,
+        ),
       ];
     case 'manager':
       return managers(node, swarm.managers);
@@ -92,46 +87,42 @@ function newSwarm(facts: RestoreFacts): PlanLine[] {
   }
   if (answer === undefined || !isHostAddress(answer)) {
     return [
-      {
-        severity: 'blocker',
-        code: 'ucp.noSwarm',
-        title: `${node} is not in a swarm`,
-        detail:
-          answer === undefined
-            ? 'The restore creates a new swarm on it (docker swarm init). Enter the address at which other nodes can reach it.'
-            : `"${answer}" is neither an address nor the name of an interface.`,
-        questions,
-      },
+      blocker(
+        'ucp.noSwarm',
+        `${node} is not in a swarm`,
+        answer === undefined
+          ? 'The restore creates a new swarm on it (docker swarm init). Enter the address at which other nodes can reach it.'
+          : `"${answer}" is neither an address nor the name of an interface.`,
+        { questions },
+      ),
     ];
   }
   return [
-    {
-      severity: 'warning',
-      code: 'ucp.newSwarm',
-      title: `A new swarm is created on ${node}, with the address ${answer}`,
-      detail: 'UCP does this before the restore (docker swarm init).',
-      questions,
-    },
+    warning(
+      'ucp.newSwarm',
+      `A new swarm is created on ${node}, with the address ${answer}`,
+      'UCP does this before the restore (docker swarm init).',
+      { questions },
+    ),
   ];
 }
 
 function managers(node: string, all: readonly SwarmManager[]): PlanLine[] {
   const lines: PlanLine[] = [
-    {
-      severity: 'info',
-      code: 'ucp.manager',
-      title: `Restored on ${node}, a manager of a swarm with ${all.length === 1 ? 'one manager' : `${all.length} managers`}`,
-    },
+    info(
+      'ucp.manager',
+      `Restored on ${node}, a manager of a swarm with ${all.length === 1 ? 'one manager' : `${all.length} managers`}`,
+    ),
   ];
   const down = all.filter(({ isUp }) => !isUp).map(({ name }) => name);
   if (down.length > 0) {
-    lines.push({
-      severity: 'warning',
-      code: 'ucp.managersDown',
-      title: `Not available: ${down.join(', ')}`,
-      detail:
+    lines.push(
+      warning(
+        'ucp.managersDown',
+        `Not available: ${down.join(', ')}`,
         'The restore does not wait for them to be healthy. A manager that comes back may still have parts of the old UCP.',
-    });
+      ),
+    );
   }
   return lines;
 }

@@ -1,10 +1,11 @@
-import { throwIfCancelled } from '../../core/errors';
+import { throwIfCancelled, messageOf } from '../../core/errors';
 import type { Log, RunContext } from '../../core/ports';
-import { EngineStatusError } from '../shared/docker/engine/errors';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
 import { removeLeftovers } from '../shared/docker/cluster/helperContainers';
+import { EngineStatusError } from '../shared/docker/engine/errors';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
+import type { InspectedContainer } from './installed';
 import {
   resumeRuns,
   startParts,
@@ -14,7 +15,6 @@ import {
 } from './leftovers';
 import { ProductContainer, busyText, productContainer, runOf } from './productContainer';
 import type { ProductCommand } from './productContainer';
-import type { InspectedContainer } from './installed';
 
 /** Runs of this process that are just being tidied up, by their id. */
 const ending = new Map<string, Promise<void>>();
@@ -64,7 +64,7 @@ export class RunEnd {
       if (this.hasSecondPhase) await removeSecondPhase(engine);
     } catch (error) {
       clean = false;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       this.log.warn(`The container "ucp" on ${node} could not be removed: ${reason}`);
     }
     const { problems } = await startParts(engine, this.journal.entries, this.log);

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { defined } from '../../core/defined';
-import { coreErrors, isClusterBackupError } from '../../core/errors';
+import { coreErrors, isClusterBackupError, messageOf } from '../../core/errors';
 import type { RunContext, WholePlan, WholeRequest } from '../../core/ports';
 import { counted } from '../../text/figures';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
@@ -200,7 +200,7 @@ async function explained(
   { signal }: RunContext,
 ): Promise<unknown> {
   const cancelled = signal.aborted;
-  const why = error instanceof Error ? error.message : String(error);
+  const why = messageOf(error);
   const left = await whatIsLeft(before);
   const uninstalled = before.uninstalled ? ' The previous installation has been uninstalled.' : '';
   if (left === '') {

@@ -1,9 +1,10 @@
 import { defined } from '../../core/defined';
 import type { PlanLine, PlanQuestion } from '../../core/plan';
+import { blocker, warning } from '../../core/planLines';
 import { productName } from './archive/layout';
+import { isInstalled } from './installed';
 import { compareVersions, isAtLeast, versionParts } from './productImages';
 import type { ProductImage } from './productImages';
-import { isInstalled } from './installed';
 import type { RestoreFacts } from './restoreFacts';
 
 /** With which image it is restored, and what there is to say of it. */
@@ -77,39 +78,35 @@ export function decideImage(facts: Facts): ImageDecision {
 }
 
 function unknown(facts: Facts, questions: PlanQuestion[]): ImageDecision {
-  const line: PlanLine = {
-    severity: 'blocker',
-    code: 'ucp.versionUnknown',
-    title: 'The version that made this backup is unknown',
-    detail:
-      'It is not in the archive, and the file has no manifest. UCP restores only backups of its own version. ' +
+  const line = blocker(
+    'ucp.versionUnknown',
+    'The version that made this backup is unknown',
+    'It is not in the archive, and the file has no manifest. UCP restores only backups of its own version. ' +
       (facts.images.length === 0
         ? 'This engine has no UCP image: pull that of the version that made the backup.'
         : 'Enter the version. UCP checks it too, and refuses a backup of another version.'),
-    questions,
-  };
+    { questions },
+  );
   return { force: false, lines: [line] };
 }
 
 function otherProduct(version: string, questions: PlanQuestion[]): PlanLine {
-  return {
-    severity: 'blocker',
-    code: 'ucp.otherProduct',
-    title: `${version} is not a version of UCP 2 or 3, or of MKE 3`,
-    detail: 'MKE 4 is a different product with its own tools.',
-    questions,
-  };
+  return blocker(
+    'ucp.otherProduct',
+    `${version} is not a version of UCP 2 or 3, or of MKE 3`,
+    'MKE 4 is a different product with its own tools.',
+    { questions },
+  );
 }
 
 /** 2.0 restores over the installed product, and only on the node that the backup is of (docker/orca, bootstrap/restore). */
 function tooOld(version: string, questions: PlanQuestion[]): PlanLine {
-  return {
-    severity: 'blocker',
-    code: 'ucp.restoreTooOld',
-    title: `A backup of UCP ${version} can be inspected, but not restored with Cluster Backup`,
-    detail: 'Restore it with UCP 2.0, on the controller on which it was made.',
-    questions,
-  };
+  return blocker(
+    'ucp.restoreTooOld',
+    `A backup of UCP ${version} can be inspected, but not restored with Cluster Backup`,
+    'Restore it with UCP 2.0, on the controller on which it was made.',
+    { questions },
+  );
 }
 
 function versionQuestion({ images, answers }: Facts): PlanQuestion {
@@ -126,13 +123,12 @@ function versionQuestion({ images, answers }: Facts): PlanQuestion {
 }
 
 function assumed(version: string, questions: PlanQuestion[]): PlanLine {
-  return {
-    severity: 'warning',
-    code: 'ucp.versionUnknown',
-    title: `This backup is treated as one of ${productName(version)} ${version}, as you entered`,
-    detail: 'Cluster Backup can’t check this. UCP does, and refuses a backup of another version.',
-    questions,
-  };
+  return warning(
+    'ucp.versionUnknown',
+    `This backup is treated as one of ${productName(version)} ${version}, as you entered`,
+    'Cluster Backup can’t check this. UCP does, and refuses a backup of another version.',
+    { questions },
+  );
 }
 
 /** Offered where there is something to choose. */
@@ -153,13 +149,12 @@ function imageQuestion({ images, answers }: Facts, used?: ProductImage): PlanQue
 function missing(facts: Facts, version: string, reference: string): PlanLine {
   const mayBeLater = isAtLeast(version, 3, 2) && !goesFirst(facts);
   const later = mayBeLater ? ' or a later patch' : '';
-  return {
-    severity: 'blocker',
-    code: 'ucp.imageMissing',
-    title: `The image ${reference} is not on the engine`,
-    detail: `A backup of ${version} can be restored only by ${version}${later}. On that machine: docker pull ${reference}`,
-    questions: imageQuestion(facts),
-  };
+  return blocker(
+    'ucp.imageMissing',
+    `The image ${reference} is not on the engine`,
+    `A backup of ${version} can be restored only by ${version}${later}. On that machine: docker pull ${reference}`,
+    { questions: imageQuestion(facts) },
+  );
 }
 
 function fits(facts: Facts, image: ProductImage, version: string): PlanLine {
@@ -172,13 +167,12 @@ function fits(facts: Facts, image: ProductImage, version: string): PlanLine {
       questions,
     };
   }
-  return {
-    severity: 'warning',
-    code: 'ucp.laterPatch',
-    title: `The backup is from ${version}, and ${image.reference} restores it`,
-    detail: `A later patch version can do that. To use exactly the same version: docker pull ${image.reference.replace(/:[^:]*$/, '')}:${version}`,
-    questions,
-  };
+  return warning(
+    'ucp.laterPatch',
+    `The backup is from ${version}, and ${image.reference} restores it`,
+    `A later patch version can do that. To use exactly the same version: docker pull ${image.reference.replace(/:[^:]*$/, '')}:${version}`,
+    { questions },
+  );
 }
 
 function differs(

@@ -1,6 +1,8 @@
 import type { PlanLine } from '../../core/plan';
+import { blocker, warning, info } from '../../core/planLines';
 import { productName } from './archive/layout';
 import { isBare } from './installed';
+import { membership } from './membershipLines';
 import { isAtLeast } from './productImages';
 import {
   forcesMinimums,
@@ -12,7 +14,6 @@ import {
   type RestoreFacts,
 } from './restoreFacts';
 import { decideImage } from './restoreImage';
-import { membership } from './membershipLines';
 import { installedLines } from './uninstall';
 
 /** The lines of the plan, from what is known and was answered, and from nothing else. */
@@ -45,29 +46,23 @@ function autolock({ swarm, unlockKey }: RestoreFacts): PlanLine[] {
   const asks = { id: UNLOCK_KEY, title: 'Unlock key of the swarm (SWMKEY-1-…)', given: isGiven };
   if (!isGiven || !isUnlockKey(unlockKey)) {
     return [
-      {
-        severity: 'blocker',
-        code: 'ucp.autolock',
-        title: isGiven
-          ? 'This is not an unlock key'
-          : 'Autolock is on: enter the unlock key of the swarm',
-        detail:
-          (isGiven ? 'It must start with SWMKEY-1-. ' : 'UCP can’t restore without it. ') +
+      blocker(
+        'ucp.autolock',
+        isGiven ? 'This is not an unlock key' : 'Autolock is on: enter the unlock key of the swarm',
+        (isGiven ? 'It must start with SWMKEY-1-. ' : 'UCP can’t restore without it. ') +
           'To show it, run docker swarm unlock-key on a manager.',
-        asks,
-      },
+        { asks },
+      ),
     ];
   }
   return [
-    {
-      severity: 'warning',
-      code: 'ucp.unlockKeyShown',
-      title: 'The unlock key is visible in a command line during the restore',
-      detail:
-        'UCP accepts it only this way, so anyone with access to that engine can see it with docker inspect. Rotate it ' +
+    warning(
+      'ucp.unlockKeyShown',
+      'The unlock key is visible in a command line during the restore',
+      'UCP accepts it only this way, so anyone with access to that engine can see it with docker inspect. Rotate it ' +
         'afterwards: docker swarm unlock-key --rotate',
-      asks,
-    },
+      { asks },
+    ),
   ];
 }
 
@@ -78,31 +73,28 @@ function instance({ backup, swarm }: RestoreFacts): PlanLine[] {
   const source = backup.instance;
   if (swarm.state === 'manager' && source !== undefined && source === swarm.id) {
     return [
-      {
-        severity: 'info',
-        code: 'ucp.sameSwarm',
-        title: 'The backup was made on this swarm',
-        detail: 'Client bundles that were valid then are valid again.',
-      },
+      info(
+        'ucp.sameSwarm',
+        'The backup was made on this swarm',
+        'Client bundles that were valid then are valid again.',
+      ),
     ];
   }
   if (source === undefined && swarm.state === 'manager') {
     return [
-      {
-        severity: 'warning',
-        code: 'ucp.swarmUnknown',
-        title: 'It is not known whether the backup was made on this swarm',
-        detail: `If it was made on another swarm: ${bundles}`,
-      },
+      warning(
+        'ucp.swarmUnknown',
+        'It is not known whether the backup was made on this swarm',
+        `If it was made on another swarm: ${bundles}`,
+      ),
     ];
   }
   return [
-    {
-      severity: 'warning',
-      code: 'ucp.otherSwarm',
-      title: 'Client bundles stop working: the backup was made on another swarm',
-      detail: bundles,
-    },
+    warning(
+      'ucp.otherSwarm',
+      'Client bundles stop working: the backup was made on another swarm',
+      bundles,
+    ),
   ];
 }
 
@@ -137,13 +129,12 @@ function certificateNames(facts: RestoreFacts): PlanLine[] {
   const bad = asked.find((name) => !isCertificateName(name));
   if (bad !== undefined) {
     return [
-      {
-        severity: 'blocker',
-        code: 'ucp.badName',
-        title: `"${bad}" is not a valid name for a certificate`,
-        detail: 'Enter host names and addresses, separated by commas.',
-        questions,
-      },
+      blocker(
+        'ucp.badName',
+        `"${bad}" is not a valid name for a certificate`,
+        'Enter host names and addresses, separated by commas.',
+        { questions },
+      ),
     ];
   }
   const left = missing.filter((name) => !asked.includes(name));
@@ -161,15 +152,13 @@ function certificateNames(facts: RestoreFacts): PlanLine[] {
   if (left.length === 0) return told;
   return [
     ...told,
-    {
-      severity: 'warning',
-      code: 'ucp.names',
-      title: `The certificate in the backup does not contain ${left.join(', ')}`,
-      detail:
-        'UCP restores the controllers’ certificate unchanged. Browsers and client bundles refuse it at ' +
+    warning(
+      'ucp.names',
+      `The certificate in the backup does not contain ${left.join(', ')}`,
+      'UCP restores the controllers’ certificate unchanged. Browsers and client bundles refuse it at ' +
         'addresses that it does not contain. To add names, enter them here (--san).',
-      questions,
-    },
+      { questions },
+    ),
   ];
 }
 
@@ -180,20 +169,18 @@ function rule({ backup }: RestoreFacts): PlanLine[] {
   // What it looks like is not what the manifest says.
   if (version !== undefined && older === isAtLeast(version, 3, 2)) {
     return [
-      {
-        severity: 'warning',
-        code: 'ucp.ruleDiffers',
-        title: `The archive looks like one of ${older ? 'UCP up to 3.1' : 'UCP 3.2 or later'}, but its manifest says ${version}`,
-        detail: 'Check that this is the right file.',
-      },
+      warning(
+        'ucp.ruleDiffers',
+        `The archive looks like one of ${older ? 'UCP up to 3.1' : 'UCP 3.2 or later'}, but its manifest says ${version}`,
+        'Check that this is the right file.',
+      ),
     ];
   }
   return [
-    {
-      severity: 'info',
-      code: 'ucp.sound',
-      title: `The backup meets the vendor’s rule for valid backups of ${older ? 'UCP up to 3.1' : `${productName(version)} from 3.2 on`}`,
-    },
+    info(
+      'ucp.sound',
+      `The backup meets the vendor’s rule for valid backups of ${older ? 'UCP up to 3.1' : `${productName(version)} from 3.2 on`}`,
+    ),
   ];
 }
 
@@ -225,13 +212,10 @@ function minimums(facts: RestoreFacts): PlanLine[] {
 }
 
 function notRestored(): PlanLine {
-  return {
-    severity: 'info',
-    code: 'ucp.notRestored',
-    title:
-      'Not in the backup: swarm services, stacks, networks, configs, secrets, volumes, and the registry',
-    detail:
-      'Existing ones do not change. If they are lost, first restore the backup of the swarm, then this one, ' +
+  return info(
+    'ucp.notRestored',
+    'Not in the backup: swarm services, stacks, networks, configs, secrets, volumes, and the registry',
+    'Existing ones do not change. If they are lost, first restore the backup of the swarm, then this one, ' +
       'then the registry (DTR, MSR). The backup does not contain the labels of Kubernetes nodes either.',
-  };
+  );
 }

@@ -1,5 +1,6 @@
 import { coreErrors, isClusterBackupError } from '../../core/errors';
 import type { PlanLine, PlanQuestion } from '../../core/plan';
+import { info, blocker, warning } from '../../core/planLines';
 import type { RunContext } from '../../core/ports';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
 import { productName } from './archive/layout';
@@ -57,7 +58,7 @@ function networkPluginQuestion(version: string, { answers }: Facts): PlanQuestio
 export function installedLines(facts: Facts): PlanLine[] {
   const { installed, images, repositoryOf, uninstallLimit, swarm } = facts;
   if (isBare(installed)) {
-    return [{ severity: 'info', code: 'ucp.notInstalled', title: 'UCP is not installed' }];
+    return [info('ucp.notInstalled', 'UCP is not installed')];
   }
   const version = uninstallVersion(facts);
   const name = `${productName(installed.version ?? version)}${installed.version === undefined ? '' : ` ${installed.version}`}`;
@@ -71,54 +72,47 @@ export function installedLines(facts: Facts): PlanLine[] {
     const reference = `${repositoryOf(version) ?? 'docker/ucp'}:${version}`;
     if (!images.some((image) => image.reference === reference)) {
       return [
-        {
-          severity: 'blocker',
-          code: 'ucp.imageMissing',
-          title: `The image ${reference}, needed to uninstall, is not on the engine`,
-          detail: `On that machine: docker pull ${reference}`,
-          questions,
-        },
+        blocker(
+          'ucp.imageMissing',
+          `The image ${reference}, needed to uninstall, is not on the engine`,
+          `On that machine: docker pull ${reference}`,
+          { questions },
+        ),
       ];
     }
     return [
-      {
-        severity: 'warning',
-        code: 'ucp.uninstall',
-        title: `${name} is uninstalled before the restore`,
-        detail:
-          `${UNINSTALL_TELLS} If this takes more than ${uninstallLimit} seconds, it stops, and nothing is restored. The safety ` +
+      warning(
+        'ucp.uninstall',
+        `${name} is uninstalled before the restore`,
+        `${UNINSTALL_TELLS} If this takes more than ${uninstallLimit} seconds, it stops, and nothing is restored. The safety ` +
           'backup is made before that, if possible.',
-        destructive: true,
-        questions: [...questions, ...networkPluginQuestion(version, facts)],
-      },
+        { destructive: true, questions: [...questions, ...networkPluginQuestion(version, facts)] },
+      ),
     ];
   }
   if (!isInstalled(installed)) {
     return [
-      {
-        severity: 'warning',
-        code: 'ucp.remains',
-        title: `Volumes of an earlier ${name} still exist: ${installed.volumes.join(', ')}`,
-        detail: 'UCP may refuse to overwrite them.',
-        questions,
-      },
+      warning(
+        'ucp.remains',
+        `Volumes of an earlier ${name} still exist: ${installed.volumes.join(', ')}`,
+        'UCP may refuse to overwrite them.',
+        { questions },
+      ),
     ];
   }
   return [
-    {
-      severity: 'blocker',
-      code: 'ucp.installed',
-      title:
-        installed.version === undefined
-          ? 'Parts of UCP are still installed'
-          : `${name} is still installed`,
-      detail: can
+    blocker(
+      'ucp.installed',
+      installed.version === undefined
+        ? 'Parts of UCP are still installed'
+        : `${name} is still installed`,
+      can
         ? `A restore needs a swarm without UCP. ${UNINSTALL_TELLS}`
         : swarm.state === 'manager'
           ? 'A restore needs a swarm without UCP, but the version needed to uninstall it is not known yet.'
           : 'A restore needs an engine without UCP, which can be uninstalled only from a manager. Remove its containers by hand.',
-      questions,
-    },
+      { questions },
+    ),
   ];
 }
 

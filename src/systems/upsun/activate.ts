@@ -1,15 +1,9 @@
 import type { RunContext } from '../../core/ports';
+import { carryOut } from './activities';
 import type { UpsunApi } from './api';
-import { carryOut } from './ask';
-import type { UpsunConnections } from './connection';
 import { isActive, isBusy, readOffering } from './environments';
 import { upsunErrors } from './errors';
-import { follow } from '../shared/follow';
 import type { Environment } from './wire';
-import { mayPass } from './words';
-
-/** Milliseconds. */
-const PAUSES = { first: 500, longest: 5000 };
 
 /** What makes an environment active again, by its state: the answer that agrees to it is called as the operation. */
 export const WAKES: Readonly<Record<string, { operation: string; noun: string }>> = {
@@ -25,12 +19,11 @@ export const WAKES: Readonly<Record<string, { operation: string; noun: string }>
  * @throws `upsun.inactive`, `upsun.silent`, what following an activity throws
  */
 export async function readyEnvironment(
-  upsun: UpsunConnections,
+  api: UpsunApi,
   id: string,
   answers: Readonly<Record<string, string>> | undefined,
   context: RunContext,
 ): Promise<Environment> {
-  const api = await upsun.api();
   const { signal } = context;
   let environment = await readOffering(api, id, signal);
   if (!isActive(environment)) {
@@ -43,51 +36,27 @@ export async function readyEnvironment(
     const { operation, noun } = wake;
     const href = environment._links[`#${operation}`];
     const own = `${api.environment(id)}/${operation}`;
-    await carryOut(
-      upsun,
-      {
-        what: `the ${noun} of ${id}`,
-        purpose: `${operation} ${id}`,
-        method: 'POST',
-        path: href === undefined ? own : api.path(href),
-        // Resuming takes none.
-        ...(operation === 'activate' ? { body: {} } : {}),
-        type: `environment.${operation}`,
-        environment: id,
-      },
-      context,
-    );
+    await carryOut(api, context, {
+      what: `the ${noun} of ${id}`,
+      path: href === undefined ? own : api.path(href),
+      // Resuming takes none.
+      ...(operation === 'activate' ? { body: {} } : {}),
+      type: `environment.${operation}`,
+      environment: id,
+    });
     environment = await readOffering(api, id, signal);
   }
-  return isBusy(environment) ? untilFree(upsun, api, id, context) : environment;
-}
-
-/** Waits until nothing runs on it any more: the platform does one such thing at a time. */
-async function untilFree(
-  upsun: UpsunConnections,
-  api: UpsunApi,
-  id: string,
-  context: RunContext,
-): Promise<Environment> {
-  const { signal, log } = context;
-  log.info(`Another activity is running on ${id}: waiting until it ends.`);
-  await follow<Environment>({
+  if (!isBusy(environment)) return environment;
+  // The platform runs one activity at a time on an environment.
+  const other = `another activity on ${id}`;
+  context.log.info(`Another activity is running on ${id}: waiting until it ends.`);
+  await api.task(other, context).follow({
     look: () => api.readEnvironment(id, signal),
     isOver: (seen) => !isBusy(seen),
-    passes: mayPass,
-    pauses: PAUSES,
-    silence: upsun.silence,
-    told: ({ elapsed }) => {
-      const phase = `Waiting for another activity on ${id} (${Math.floor(elapsed / 1000)} s)`;
-      context.progress({ phase });
-    },
-    silent: ({ trouble }) =>
-      upsunErrors.silent({
-        message: `Another activity has been running on ${id} for ${upsun.silence / 1000} seconds, so this operation was not started.`,
-        cause: trouble,
-      }),
-    cancelled: (error) => error,
-    signal,
+    status: ({ status = 'dirty' }) => status,
+    progress: (_, elapsed) => ({ phase: `Waiting for ${other} (${elapsed})` }),
+    silent: ({ message, cause }) =>
+      upsunErrors.silent({ message: `${message} This operation was not started.`, cause }),
   });
   return readOffering(api, id, signal);
 }

@@ -1,241 +1,39 @@
-import { coreErrors, isCancellation, isClusterBackupError } from '../../core/errors';
-import type { RunContext } from '../../core/ports';
-import { follow } from '../shared/follow';
-import { HttpStatusError } from '../shared/http';
-import { pauseFor, retryAfter } from '../shared/retry';
+import { defined } from '../../core/defined';
+import { hasCode, isCancellation, coreErrors, messageOf } from '../../core/errors';
+import type { RunContext, ProgressUpdate } from '../../core/ports';
+import { capitalised } from '../../text/figures';
+import { PlatformTask } from '../shared/platformTask';
+import { pauseFor } from '../shared/retry';
 import { LOG_PATIENCE, readLog } from './activityLog';
-import type { UpsunApi } from './api';
-import type { UpsunConnections } from './connection';
+import { UpsunApi } from './api';
 import { upsunErrors } from './errors';
-import { mayPass, sentence } from './words';
 import type { UpsunActivity } from './wire';
 
-/** Milliseconds between two looks: at first, and at most. The vendor's command line looks every three seconds. */
-const PAUSES = { first: 250, longest: 4000 };
+/** Something that the platform is to do. */
+interface ActivityRequest {
+  /** For messages: "the backup of main". */
+  what: string;
+  /** Default: POST. */
+  method?: 'DELETE';
+  /** At our own address. */
+  path: string;
+  body?: unknown;
+  /** Type of the activity that does it, to find it where the answer is lost or does not name it. */
+  type: string;
+  /** Whose list of activities it is in; the whole project's without it. */
+  environment?: string;
+  /** The environment that its activity names, to be told from others in that list. */
+  about?: string;
+}
+
+/** So many of the newest are known beforehand. */
+const KNOWN = 20;
 /** Milliseconds in which an activity that was just begun may not be known yet. */
 const UNKNOWN_FOR = 60_000;
 /** Milliseconds for asking the platform to stop; a cancelled run is ended by force after ten seconds. */
 const STOP_WITHIN = 5000;
 /** Of its log, in the message of a failure. */
 const LAST_LINES = 5;
-
-/**
- * Follows what the platform began to its end: how far it is, and its log line by line. Lost connections are waited out
- * and `Retry-After` is kept to. Cancelling asks the platform to stop where it offers that.
- *
- * @param what for messages: "the backup of main"
- * @returns them as they ended, all with success
- * @throws `upsun.activityFailed`, `upsun.activityCancelled`, `upsun.staged`, `upsun.silent`; `core.cancelled`, which
- *   says whether the platform goes on
- */
-export async function followActivities(
-  upsun: UpsunConnections,
-  activities: readonly UpsunActivity[],
-  what: string,
-  context: RunContext,
-): Promise<UpsunActivity[]> {
-  const api = await upsun.api();
-  // What the person asked for comes before what integrations make of it, as in the vendor's command line.
-  const isSide = ({ type }: UpsunActivity) => type.startsWith('integration.');
-  const ordered = [...activities.filter((a) => !isSide(a)), ...activities.filter(isSide)];
-  const ended: UpsunActivity[] = [];
-  for (const activity of ordered) {
-    const one = new Followed(upsun, api, activity, what, context);
-    ended.push(await one.toItsEnd());
-  }
-  return ended;
-}
-
-/** All is over with it, well or not. */
-export function isOver({ state, completion_percent: percent, result }: UpsunActivity): boolean {
-  if (['complete', 'cancelled', 'staged'].includes(state)) return true;
-  return (percent ?? 0) >= 100 && result !== undefined;
-}
-
-class Followed {
-  readonly #lines: string[] = [];
-  #seen: UpsunActivity;
-  #notBefore = 0;
-  #trouble: unknown;
-
-  constructor(
-    private readonly upsun: UpsunConnections,
-    private readonly api: UpsunApi,
-    begun: UpsunActivity,
-    private readonly what: string,
-    private readonly context: RunContext,
-  ) {
-    this.#seen = begun;
-  }
-
-  async toItsEnd(): Promise<UpsunActivity> {
-    const stop = new AbortController();
-    const log = this.#readLog(AbortSignal.any([this.context.signal, stop.signal]));
-    try {
-      const ended = await this.#follow();
-      this.#seen = ended;
-      // The last lines come with the seal; where that never comes, they are waited for no longer.
-      const rest = pauseFor(LOG_PATIENCE.rest, stop.signal).catch(() => undefined);
-      await Promise.race([log, rest]);
-      return this.#judged(ended);
-    } catch (error) {
-      if (isCancellation(error)) throw await this.#stopped(error);
-      throw error;
-    } finally {
-      stop.abort();
-      await log;
-    }
-  }
-
-  #follow(): Promise<UpsunActivity> {
-    const { signal } = this.context;
-    const begun = Date.now();
-    return follow<UpsunActivity>({
-      look: () => this.#look(),
-      isOver,
-      passes: (error) =>
-        isClusterBackupError(error) &&
-        (mayPass(error) || (error.code === 'upsun.unknown' && Date.now() - begun < UNKNOWN_FOR)),
-      pauses: PAUSES,
-      silence: this.upsun.silence,
-      told: ({ trouble, elapsed }) => {
-        if (trouble instanceof Error && trouble !== this.#trouble) {
-          this.context.log.warn(`${sentence(this.what)} could not be checked: ${trouble.message}`);
-        }
-        this.#trouble = trouble;
-        this.#tell(elapsed);
-      },
-      silent: ({ seen, trouble }) => this.#silent(seen, trouble),
-      cancelled: (error) => error,
-      pause: (milliseconds, during) =>
-        pauseFor(Math.max(milliseconds, this.#notBefore - Date.now()), during),
-      signal,
-    });
-  }
-
-  async #look(): Promise<UpsunActivity> {
-    try {
-      const { id, _links: links } = this.#seen;
-      const now = await this.api.activity(id, this.context.signal);
-      // The log's link may be given only once.
-      this.#seen = { ...now, _links: { ...linksThatStay(links), ...now._links } };
-      return this.#seen;
-    } catch (error) {
-      const cause = error instanceof Error ? error.cause : undefined;
-      if (cause instanceof HttpStatusError && cause.status === 429) {
-        const asked = retryAfter(cause.headers['retry-after'], Date.now()) ?? 0;
-        this.#notBefore = Date.now() + Math.min(asked, this.upsun.silence);
-      }
-      throw error;
-    }
-  }
-
-  async #readLog(signal: AbortSignal): Promise<void> {
-    const { idle } = this.upsun.connection.timeouts;
-    let href = this.#seen._links['log'];
-    while (href === undefined && !signal.aborted) {
-      await pauseFor(LOG_PATIENCE.pause, signal).catch(() => undefined);
-      href = this.#seen._links['log'];
-      if (href === undefined && isOver(this.#seen)) return;
-    }
-    if (href === undefined || signal.aborted) return;
-    const told = (message: string) => this.#line(message);
-    await readLog(this.api, href, told, { signal, idle, patience: LOG_PATIENCE }).catch(
-      (error: unknown) => {
-        this.context.log.debug(`The log of ${this.what} could not be read: ${String(error)}`);
-      },
-    );
-  }
-
-  #line(message: string): void {
-    for (const line of message.split('\n').map((each) => each.trimEnd())) {
-      if (line.trim() === '') continue;
-      this.context.log.info(line);
-      this.#lines.push(line.trim());
-      if (this.#lines.length > LAST_LINES) this.#lines.shift();
-    }
-    if (!isOver(this.#seen)) this.#tell();
-  }
-
-  #tell(elapsed?: number): void {
-    const { completion_percent: percent, state } = this.#seen;
-    const phase =
-      this.#trouble !== undefined && elapsed !== undefined
-        ? `Waiting for the platform to respond again (${Math.floor(elapsed / 1000)} s)`
-        : (this.#lines.at(-1) ?? `${sentence(this.what)} is ${WORDS[state] ?? state}`);
-    this.context.progress({
-      phase,
-      ...(percent !== undefined && {
-        done: Math.min(100, Math.max(0, percent)),
-        total: 100,
-        unit: 'percent',
-      }),
-    });
-  }
-
-  #judged(activity: UpsunActivity): UpsunActivity {
-    const { result, state, failure_reason: reason, id } = activity;
-    if (state === 'cancelled') {
-      throw upsunErrors.activityCancelled({
-        message: `${sentence(this.what)} was cancelled on the platform (activity ${id}).`,
-      });
-    }
-    if (state === 'staged') {
-      throw upsunErrors.staged({
-        message: `${sentence(this.what)} is waiting for the next deployment of the environment, with other staged changes (activity ${id}).`,
-      });
-    }
-    if (result === 'success') return activity;
-    const why = reason === undefined ? 'no reason given' : `reason: ${reason}`;
-    const lines = this.#lines.length === 0 ? '' : ` Its log ends with: ${this.#lines.join(' / ')}`;
-    const said = `${sentence(this.what)} failed on the platform (activity ${id}; ${why}).${lines}`;
-    throw upsunErrors.activityFailed({
-      message: said.endsWith('.') ? said : `${said}.`,
-      ...(lines === ''
-        ? { next: 'Check the activity in the console and fix the problem that it reports.' }
-        : {}),
-    });
-  }
-
-  #silent(seen: UpsunActivity | undefined, cause: unknown): Error {
-    const { silence } = this.upsun;
-    const { id } = this.#seen;
-    const message =
-      cause instanceof Error
-        ? `No response about ${this.what} (activity ${id}) for ${silence / 1000} seconds: ${cause.message}`
-        : `${sentence(this.what)} (activity ${id}) made no progress for ${silence / 1000} seconds. It is at ${seen?.completion_percent ?? 0}%, state "${seen?.state ?? 'unknown'}".`;
-    return upsunErrors.silent({ message, cause });
-  }
-
-  /** The person has cancelled: the platform is asked to stop too, where it offers that. */
-  async #stopped(cause: unknown): Promise<Error> {
-    const { id, _links: links } = this.#seen;
-    const href = links['#cancel'];
-    const goesOn = (why: string) =>
-      coreErrors.cancelled({
-        message: `Cancelled: ${this.what} is no longer being followed. ${why}`,
-        next: `To see the result, check activity ${id} in the console and the list of backups.`,
-        cause,
-      });
-    if (href === undefined) {
-      return goesOn('It can’t be stopped on the platform, which will finish it.');
-    }
-    try {
-      const signal = AbortSignal.timeout(STOP_WITHIN);
-      await this.api.send('POST', this.api.path(href), undefined, `cancel ${this.what}`, signal);
-    } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
-      this.context.log.warn(`The platform could not be asked to stop: ${why}`);
-      return goesOn('The platform could not be asked to stop it, and may finish it.');
-    }
-    return coreErrors.cancelled({
-      message: `Cancelled: the platform accepted the request to stop ${this.what}.`,
-      next: `Check in the console that activity ${id} has ended.`,
-      cause,
-    });
-  }
-}
-
 const WORDS: Readonly<Record<string, string>> = {
   pending: 'queued',
   scheduled: 'scheduled',
@@ -243,7 +41,156 @@ const WORDS: Readonly<Record<string, string>> = {
   complete: 'done',
 };
 
-/** What may be done goes with the moment; where the log is does not. */
-function linksThatStay({ log }: UpsunActivity['_links']): Record<string, string> {
-  return log === undefined ? {} : { log };
+/**
+ * Requests an activity, and follows it to its end: that the platform accepts the request (202) is no success yet.
+ *
+ * @throws `upsun.noActivity`, what `followActivities` throws, and the refusals of the API
+ */
+export async function carryOut(
+  api: UpsunApi,
+  context: RunContext,
+  { what, method, path, body, type, environment, about }: ActivityRequest,
+): Promise<UpsunActivity[]> {
+  const { signal } = context;
+  const filter = { types: [type], count: KNOWN, ...defined({ environment }) };
+  const before = new Set((await api.activities(filter, signal)).map(({ id }) => id));
+  const isNew = ({ id, environments = [] }: UpsunActivity) =>
+    !before.has(id) && (about === undefined || environments.includes(about));
+  const ifAny = (found: UpsunActivity[]) => (found.length > 0 ? found : undefined);
+  const task = api.task(what, context);
+  const started = await task.start({
+    send: async () => ifAny(await api.send(method ?? 'POST', path, body, `start ${what}`, signal)),
+    find: async () => ifAny((await api.activities(filter, signal)).filter(isNew).slice(0, 1)),
+    unconfirmed: (cause) => {
+      const message = `${api.where} was asked to start ${what}, but no activity for it exists. ${cause?.message ?? ''}`;
+      return upsunErrors.noActivity({ message: message.trim(), cause });
+    },
+  });
+  return followActivities(api, task, started);
+}
+
+/**
+ * Follows activities to their end, with their logs. Cancelling asks the platform to stop, if it offers that.
+ *
+ * @returns them as they ended, all with success
+ * @throws `upsun.activityFailed`, `upsun.activityCancelled`, `upsun.staged`, `upsun.silent`; `core.cancelled`, which
+ *   says whether the platform continues
+ */
+export async function followActivities(
+  api: UpsunApi,
+  task: PlatformTask,
+  activities: readonly UpsunActivity[],
+): Promise<UpsunActivity[]> {
+  // What the person asked for comes before what integrations make of it, as in the vendor's command line.
+  const isSide = ({ type }: UpsunActivity) => type.startsWith('integration.');
+  const ordered = [...activities.filter((a) => !isSide(a)), ...activities.filter(isSide)];
+  const ended: UpsunActivity[] = [];
+  for (const activity of ordered) ended.push(await followActivity(api, task, activity));
+  return ended;
+}
+
+async function followActivity(api: UpsunApi, task: PlatformTask, started: UpsunActivity) {
+  const { what, context } = task;
+  const { id } = started;
+  const since = Date.now();
+  const over = new AbortController();
+  const lines: string[] = [];
+  let seen = started;
+  let reading: Promise<void> | undefined;
+
+  const progress = (): ProgressUpdate => {
+    const { completion_percent: percent, state } = seen;
+    const phase = lines.at(-1) ?? `${capitalised(what)} is ${WORDS[state] ?? state}`;
+    if (percent === undefined) return { phase };
+    return { phase, done: Math.min(100, Math.max(0, percent)), total: 100, unit: 'percent' };
+  };
+  const onMessage = (message: string) => {
+    for (const line of message.split('\n').filter((each) => each.trim() !== '')) {
+      context.log.info(line.trimEnd());
+      if (lines.push(line.trim()) > LAST_LINES) lines.shift();
+    }
+    if (!isOver(seen)) context.progress(progress());
+  };
+  // The link to the log may come late, and only once.
+  const see = (now: UpsunActivity) => {
+    const href = now._links['log'];
+    if (href !== undefined && reading === undefined) {
+      const signal = AbortSignal.any([context.signal, over.signal]);
+      const limits = { signal, idle: api.timeouts.idle, patience: LOG_PATIENCE };
+      reading = readLog(api, href, onMessage, limits).catch((error: unknown) => {
+        context.log.debug(`The log of ${what} could not be read: ${String(error)}`);
+      });
+    }
+    return (seen = now);
+  };
+
+  try {
+    see(started);
+    await task.follow({
+      look: () => api.activity(id, context.signal).then(see),
+      isOver,
+      progress,
+      status: ({ state, completion_percent: percent = 0 }) => `${state}, ${percent}%`,
+      passes: (error) => hasCode(error, 'upsun.unknown') && Date.now() - since < UNKNOWN_FOR,
+      silent: ({ message, cause }) =>
+        upsunErrors.silent({ message: `${message} Its activity is ${id}.`, cause }),
+    });
+    // The last lines come with the seal of the log, which may never come.
+    await Promise.race([reading, pauseFor(LOG_PATIENCE.rest, over.signal).catch(() => undefined)]);
+    return judged(seen, capitalised(what), lines);
+  } catch (error) {
+    throw isCancellation(error) ? await stop(api, task, seen) : error;
+  } finally {
+    over.abort();
+    await reading;
+  }
+}
+
+/** All is over with it, well or not. */
+function isOver({ state, completion_percent: percent, result }: UpsunActivity): boolean {
+  if (['complete', 'cancelled', 'staged'].includes(state)) return true;
+  return (percent ?? 0) >= 100 && result !== undefined;
+}
+
+function judged(activity: UpsunActivity, what: string, log: readonly string[]): UpsunActivity {
+  const { result, state, failure_reason: reason, id } = activity;
+  if (state === 'cancelled') {
+    const message = `${what} was cancelled on the platform (activity ${id}).`;
+    throw upsunErrors.activityCancelled({ message });
+  }
+  if (state === 'staged') {
+    const message = `${what} is waiting for the next deployment of the environment, with other staged changes (activity ${id}).`;
+    throw upsunErrors.staged({ message });
+  }
+  if (result === 'success') return activity;
+  const why = reason === undefined ? 'no reason given' : `reason: ${reason}`;
+  const message = `${what} failed on the platform (activity ${id}; ${why}).`;
+  throw upsunErrors.activityFailed(
+    log.length === 0
+      ? { message, next: 'Check the activity in the console and fix the problem that it reports.' }
+      : { message: `${message} Its log ends with: ${log.join(' / ').replace(/\.$/, '')}.` },
+  );
+}
+
+/** Asks the platform to stop an activity, and returns the cancellation that says how that went. */
+async function stop(api: UpsunApi, { what, context }: PlatformTask, { id, _links }: UpsunActivity) {
+  const href = _links['#cancel'];
+  let why = 'It can’t be stopped on the platform, which will finish it.';
+  if (href !== undefined) {
+    try {
+      const signal = AbortSignal.timeout(STOP_WITHIN);
+      await api.send('POST', api.path(href), undefined, `cancel ${what}`, signal);
+      return coreErrors.cancelled({
+        message: `Cancelled: the platform accepted the request to stop ${what}.`,
+        next: `Check in the console that activity ${id} has ended.`,
+      });
+    } catch (error) {
+      context.log.warn(`The platform could not be asked to stop: ${messageOf(error)}`);
+      why = 'The platform could not be asked to stop it, and may finish it.';
+    }
+  }
+  return coreErrors.cancelled({
+    message: `Cancelled: ${what} is no longer being followed. ${why}`,
+    next: `To see the result, check activity ${id} in the console and the list of backups.`,
+  });
 }

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { isCancellation } from '../../core/errors';
-import { isStatus } from '../shared/jsonApi';
+import { isStatus, parseJson } from '../shared/jsonApi';
 import { pauseFor } from '../shared/retry';
 import type { UpsunApi } from './api';
 import { withoutQuery } from './links';
@@ -69,16 +69,8 @@ export class LogReader {
 
   #read(line: string): string[] {
     if (line.trim() === '') return [];
-    let value: unknown;
-    try {
-      value = JSON.parse(line);
-    } catch {
-      // Cut off, or no log at all: nothing to be shown.
-      return [];
-    }
-    const parsed = logLineSchema.safeParse(value);
-    if (!parsed.success) return [];
-    const { _id: id, seal, data } = parsed.data;
+    // A line that is cut off, or not of a log, has nothing to show.
+    const { _id: id, seal, data } = parseJson(line, logLineSchema) ?? {};
     if (seal === true) this.#sealed = true;
     const message = data?.message;
     if (message === undefined || message === '') return [];

@@ -1,6 +1,10 @@
 import type * as z from 'zod';
+import { hasCode } from '../../core/errors';
+import type { RunContext } from '../../core/ports';
 import type { HttpReply, HttpSettings } from '../shared/http';
-import { isStatus, JsonApi } from '../shared/jsonApi';
+import { JsonApi, ifNotFound } from '../shared/jsonApi';
+import type { Platform } from '../shared/platformTask';
+import { PlatformTask } from '../shared/platformTask';
 import { upsunErrors } from './errors';
 import { pathOf, rebased } from './links';
 import { accessTokens, wordsOf } from './tokens';
@@ -17,7 +21,6 @@ import {
   projectSchema,
 } from './wire';
 import type {
-  Accepted,
   Environment,
   Kept,
   Project,
@@ -25,6 +28,9 @@ import type {
   UpsunActivity,
   UpsunBackup,
 } from './wire';
+
+/** After these the platform may have begun all the same. */
+const LOST = /^(http\.(timeout|reset|cut|stalled)|upsun\.(apiFailed|notApi))$/;
 
 export interface UpsunTarget {
   api: HttpSettings;
@@ -35,6 +41,8 @@ export interface UpsunTarget {
   project: string | undefined;
   /** Name of the cluster, for messages. */
   cluster: string;
+  /** In seconds, as in the configuration. */
+  timeouts: { idle: number; silence: number };
 }
 
 /** Which activities are asked for; of the whole project, or of one environment. */
@@ -48,11 +56,13 @@ export interface ActivityFilter {
 /** The calls of the REST API that backups need. Links lead nowhere but to the configured address. */
 export class UpsunApi {
   readonly where: string;
+  readonly timeouts: UpsunTarget['timeouts'];
   readonly #json: JsonApi;
 
   constructor(private readonly target: UpsunTarget) {
     const { api, auth, token } = target;
     this.where = api.where;
+    this.timeouts = target.timeouts;
     this.#json = new JsonApi({
       http: api,
       errors: {
@@ -106,16 +116,16 @@ export class UpsunApi {
     return this.#json.get({ path, purpose, signal }, schema);
   }
 
-  /** Asks for something once. What comes back only says that it was taken. */
+  /** Asks for something once. Returns the activities that the response names. */
   async send(
     method: 'POST' | 'PATCH' | 'DELETE',
     path: string,
     body: unknown,
     purpose: string,
     signal: AbortSignal,
-  ): Promise<Accepted> {
+  ): Promise<UpsunActivity[]> {
     const command = { method, path, body, purpose, signal };
-    return (await this.#json.send(command, acceptedSchema)) ?? { _embedded: undefined };
+    return (await this.#json.send(command, acceptedSchema))?._embedded?.activities ?? [];
   }
 
   stream(path: string, purpose: string, signal: AbortSignal): Promise<HttpReply> {
@@ -152,18 +162,9 @@ export class UpsunApi {
   }
 
   /** @returns undefined where there is none of that id */
-  async backup(
-    environment: string,
-    id: string,
-    signal: AbortSignal,
-  ): Promise<UpsunBackup | undefined> {
+  backup(environment: string, id: string, signal: AbortSignal): Promise<UpsunBackup | undefined> {
     const path = this.environment(environment) + pathOf('backups', id);
-    try {
-      return await this.get(path, backupSchema, `show the backup ${id}`, signal);
-    } catch (error) {
-      if (isStatus(error, 404)) return undefined;
-      throw error;
-    }
+    return this.get(path, backupSchema, `show the backup ${id}`, signal).catch(ifNotFound);
   }
 
   /** Newest first. */
@@ -182,6 +183,24 @@ export class UpsunApi {
   activity(id: string, signal: AbortSignal): Promise<UpsunActivity> {
     const path = this.project + pathOf('activities', id);
     return this.get(path, activitySchema, `show the activity ${id}`, signal);
+  }
+
+  /** Work of the platform. @param what for messages: "the backup of main" */
+  task(what: string, context: RunContext, other?: Partial<Platform>): PlatformTask {
+    const platform: Platform = {
+      name: 'the platform',
+      where: this.where,
+      next: 'check the activities of the environment in the console, and the list of backups',
+      passing: /^upsun\.(apiFailed|limited|notApi)$/,
+      isRefusal: (error) => !hasCode(error, LOST),
+      // An activity may be listed a moment later.
+      search: { looks: 7, patient: false },
+      // The vendor's command line looks every three seconds.
+      pauses: { first: 250, longest: 4000 },
+      silence: this.timeouts.silence * 1000,
+      silent: upsunErrors.silent,
+    };
+    return new PlatformTask({ ...platform, ...other }, what, context);
   }
 
   close(): Promise<void> {

@@ -1,21 +1,13 @@
-import { isCancellation } from '../../core/errors';
+import { unlessCancelled } from '../../core/errors';
 import type { PlanLine } from '../../core/plan';
+import { warning, info } from '../../core/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../core/ports';
 import type { UpsunApi } from './api';
 import type { UpsunConnections } from './connection';
-import {
-  described,
-  environmentOf,
-  isActive,
-  isBusy,
-  offers,
-  readOffering,
-  shownOf,
-} from './environments';
+import { described, environmentOf, readOffering, shownOf, lacksOffer } from './environments';
 import { stateLines } from './lines';
 import { forecast, quotaLine } from './quota';
-import type { Forecast } from './quota';
-import type { Environment, Kept, UpsunBackup } from './wire';
+import type { Environment, Kept } from './wire';
 
 export const CONSISTENT = 'consistent';
 
@@ -36,94 +28,51 @@ export async function planUpsunBackup(
   kept.catch(() => undefined);
   const all = await api.environments(signal);
   const listed = environmentOf(all, request.on, upsun.connection.environments);
-  const [environment, seen] = await Promise.all([
-    settled(api, listed, signal),
-    readForecast(api, listed, kept, signal),
+  const { id, type } = listed;
+  const unknown = `It is not known whether an older backup of ${id} will be deleted`;
+  const [environment, quota] = await Promise.all([
+    lacksOffer(listed) ? readOffering(api, id, signal) : listed,
+    api.backups(id, signal).then(
+      async (backups) => quotaLine(forecast(backups, await kept, type), id),
+      unlessCancelled((why) =>
+        warning('upsun.limitUnknown', unknown, `Its backups could not be listed: ${why}`),
+      ),
+    ),
   ]);
   const { shown } = shownOf(all, upsun.connection.environments);
   return {
     items: [
       ...stateLines(environment, request.answers, 'backed up'),
       modeLine(request.mode, environment),
-      ...(typeof seen === 'string'
-        ? [unreadLine(environment, seen)]
-        : [quotaLine(seen, environment.id)]),
-      {
-        severity: 'info',
-        code: 'upsun.staysThere',
-        title: 'The backup is stored on the platform and can’t be downloaded',
+      quota,
+      info(
+        'upsun.staysThere',
+        'The backup is stored on the platform and can’t be downloaded',
         // As users found (platformsh/platformsh-docs#3529).
-        detail: `It contains the code and data of ${environment.id}. It is deleted with the environment, or earlier if it expires, somebody deletes it or a newer backup replaces it.`,
-      },
+        `It contains the code and data of ${environment.id}. It is deleted with the environment, or earlier if it expires, somebody deletes it or a newer backup replaces it.`,
+      ),
     ],
     on: environment.id,
     candidates: shown.map((each) => ({ name: each.id, description: described(each) })),
   };
 }
 
-/** Read once more where the list does not offer what it should. */
-async function settled(
-  api: UpsunApi,
-  environment: Environment,
-  signal: AbortSignal,
-): Promise<Environment> {
-  if (!isActive(environment) || isBusy(environment) || offers(environment, 'backup')) {
-    return environment;
-  }
-  return readOffering(api, environment.id, signal);
-}
-
 /** The settings; undefined where they can't be read, which is told as a limit that is not known. */
-export async function keptIn(api: UpsunApi, signal: AbortSignal): Promise<Kept | undefined> {
-  try {
-    return await api.readKept(signal);
-  } catch (error) {
-    if (isCancellation(error)) throw error;
-    return undefined;
-  }
-}
-
-/** @returns why it is not known, where the backups can't be listed */
-async function readForecast(
-  api: UpsunApi,
-  { id, type }: Environment,
-  kept: Promise<Kept | undefined>,
-  signal: AbortSignal,
-): Promise<Forecast | string> {
-  let backups: UpsunBackup[];
-  try {
-    backups = await api.backups(id, signal);
-  } catch (error) {
-    if (isCancellation(error)) throw error;
-    return error instanceof Error ? error.message : String(error);
-  }
-  return forecast(backups, await kept, type);
-}
-
-function unreadLine({ id }: Environment, why: string): PlanLine {
-  return {
-    severity: 'warning',
-    code: 'upsun.limitUnknown',
-    title: `It is not known whether an older backup of ${id} will be deleted`,
-    detail: `Its backups could not be listed: ${why}`,
-  };
+export function keptIn(api: UpsunApi, signal: AbortSignal): Promise<Kept | undefined> {
+  return api.readKept(signal).catch(unlessCancelled(() => undefined));
 }
 
 /** What the site sees of it. */
 export function modeLine(mode: string, { id }: Pick<Environment, 'id'>): PlanLine {
   return mode === CONSISTENT
-    ? {
-        severity: 'warning',
-        code: 'upsun.paused',
-        title: `The site of ${id} is paused for 15 to 30 seconds`,
-        detail:
-          'Requests wait during that time, and none is lost. Mode "live" does not pause the site.',
-      }
-    : {
-        severity: 'info',
-        code: 'upsun.live',
-        title: `The site of ${id} is not paused`,
-        detail:
-          'Files written during the backup may be incomplete, and services may not be from the same moment.',
-      };
+    ? warning(
+        'upsun.paused',
+        `The site of ${id} is paused for 15 to 30 seconds`,
+        'Requests wait during that time, and none is lost. Mode "live" does not pause the site.',
+      )
+    : info(
+        'upsun.live',
+        `The site of ${id} is not paused`,
+        'Files written during the backup may be incomplete, and services may not be from the same moment.',
+      );
 }

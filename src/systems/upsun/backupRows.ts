@@ -132,3 +132,15 @@ export function newestFirst(backups: readonly HostedBackup[]): HostedBackup[] {
     created === undefined ? 0 : Date.parse(created) || 0;
   return [...backups].sort((a, b) => time(b) - time(a));
 }
+
+/** Milliseconds since 1970; 0 if the platform does not say. */
+export function madeAt({ created_at: created }: UpsunBackup): number {
+  return Date.parse(created ?? '') || 0;
+}
+
+/** The newest backup that can be restored. */
+export function newestRestorable(backups: readonly UpsunBackup[]): UpsunBackup | undefined {
+  return backups
+    .filter((backup) => restorable(backup) === true)
+    .sort((a, b) => madeAt(b) - madeAt(a))[0];
+}

@@ -1,6 +1,7 @@
 import type { ConnectedCluster } from '../../core/ports';
-import type { HttpSettings } from '../shared/http';
 import { trusting } from '../shared/caFile';
+import type { HttpSettings } from '../shared/http';
+import { jsonSettings } from '../shared/jsonApi';
 import { UpsunApi } from './api';
 import { upsunConnectionSchema } from './definition';
 import { upsunErrors } from './errors';
@@ -15,11 +16,6 @@ export class UpsunConnections {
 
   constructor(readonly cluster: ConnectedCluster) {
     this.connection = partialSchema.parse(cluster.connection);
-  }
-
-  /** Milliseconds an activity may stay as it is. */
-  get silence(): number {
-    return this.connection.timeouts.silence * 1000;
   }
 
   /** @throws `upsun.badConnection`, `http.badCaFile` */
@@ -45,28 +41,11 @@ export class UpsunConnections {
     }
     const where = `Upsun "${name}" at ${apiAddress}`;
     const tls = await trusting(where, caFile);
-    const settings = (address: string): HttpSettings => {
-      const { origin, pathname } = new URL(address);
-      return {
-        origin,
-        pathPrefix: pathname.replace(/\/+$/, ''),
-        headers: { accept: 'application/json' },
-        tls,
-        timeouts: {
-          connect: timeouts.connect * 1000,
-          headers: timeouts.headers * 1000,
-          idle: timeouts.idle * 1000,
-        },
-        connections: parallel,
-        where: `Upsun "${name}" at ${address}`,
-      };
-    };
-    return new UpsunApi({
-      api: settings(apiAddress),
-      auth: settings(authAddress),
-      token,
-      project,
-      cluster: name,
+    const settings = (address: string): HttpSettings => ({
+      ...jsonSettings(address, `Upsun "${name}" at ${address}`, tls, timeouts),
+      connections: parallel,
     });
+    const [api, auth] = [settings(apiAddress), settings(authAddress)];
+    return new UpsunApi({ api, auth, token, project, cluster: name, timeouts });
   }
 }

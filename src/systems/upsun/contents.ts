@@ -1,6 +1,6 @@
 import type { ContentsGroup, ContentsItem } from '../../core/model';
 import type { RunContext } from '../../core/ports';
-import { isKept, restorable } from './backupRows';
+import { isKept, newestRestorable } from './backupRows';
 import type { UpsunConnections } from './connection';
 import { described, isActive } from './environments';
 import { readHoldings } from './listing';
@@ -34,7 +34,7 @@ function itemOf(
   now: Date,
 ): ContentsItem {
   const { id, title, name, type, status, parent } = environment;
-  const newest = newestOf(backups ?? []);
+  const newest = newestRestorable(backups ?? []);
   const active = isActive(environment);
   const known: [string, string | undefined][] = [
     ['Title', title ?? name],
@@ -70,16 +70,6 @@ function stateOf(
   if (failure !== undefined) return 'unknown';
   if (!isActive(environment)) return 'idle';
   return newest === undefined ? 'warning' : 'good';
-}
-
-function newestOf(backups: readonly UpsunBackup[]): UpsunBackup | undefined {
-  return backups
-    .filter((backup) => restorable(backup) === true)
-    .sort((a, b) => madeAt(b) - madeAt(a))[0];
-}
-
-function madeAt({ created_at: created }: UpsunBackup): number {
-  return Date.parse(created ?? '') || 0;
 }
 
 function ageOf(newest: UpsunBackup | undefined, now: Date): string {

@@ -3,10 +3,10 @@ import type { HostedBackup } from '../../core/model';
 import type { BackupRequest, RunContext } from '../../core/ports';
 import { pauseFor } from '../shared/retry';
 import { readyEnvironment } from './activate';
+import { carryOut } from './activities';
 import type { UpsunApi } from './api';
-import { carryOut } from './ask';
 import { CONSISTENT } from './backupPlan';
-import { backupRow } from './backupRows';
+import { backupRow, madeAt } from './backupRows';
 import type { UpsunConnections } from './connection';
 import { environmentOf, offers } from './environments';
 import { upsunErrors } from './errors';
@@ -31,7 +31,7 @@ export async function createUpsunBackup(
   const api = await upsun.api();
   const all = await api.environments(signal);
   const { id } = environmentOf(all, request.on, upsun.connection.environments);
-  const environment = await readyEnvironment(upsun, id, request.answers, context);
+  const environment = await readyEnvironment(api, id, request.answers, context);
   const href = environment._links['#backup'];
   if (href === undefined || !offers(environment, 'backup')) {
     throw upsunErrors.notOffered({
@@ -41,19 +41,13 @@ export async function createUpsunBackup(
   if (request.label !== undefined && request.label !== '') {
     log.warn(`The label "${request.label}" is left out: the platform does not support labels.`);
   }
-  const ended = await carryOut(
-    upsun,
-    {
-      what: `the backup of ${id}`,
-      purpose: `back up ${id}`,
-      method: 'POST',
-      path: api.path(href),
-      body: { safe: request.mode === CONSISTENT },
-      type: BACKUP,
-      environment: id,
-    },
-    context,
-  );
+  const ended = await carryOut(api, context, {
+    what: `the backup of ${id}`,
+    path: api.path(href),
+    body: { safe: request.mode === CONSISTENT },
+    type: BACKUP,
+    environment: id,
+  });
   const made = await readMade(api, id, ended, signal).catch((error: unknown) => {
     if (!isCancellation(error)) throw error;
     throw coreErrors.cancelled({
@@ -92,8 +86,6 @@ async function readMade(
 function newestSince(backups: readonly UpsunBackup[], since: string): UpsunBackup | undefined {
   const from = Date.parse(since) || 0;
   return backups
-    .filter(({ automated }) => automated !== true)
-    .map((backup) => ({ backup, at: Date.parse(backup.created_at ?? '') || 0 }))
-    .filter(({ at }) => at >= from)
-    .sort((a, b) => b.at - a.at)[0]?.backup;
+    .filter((backup) => backup.automated !== true && madeAt(backup) >= from)
+    .sort((a, b) => madeAt(b) - madeAt(a))[0];
 }

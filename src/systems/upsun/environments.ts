@@ -9,25 +9,25 @@ const REREAD_AFTER = 300;
 /**
  * The environments that are shown: those that the entry names, or all.
  *
- * @returns `missing`: named in the entry and not there
+ * @returns `warnings`: about those that are named, but do not exist
  */
 export function shownOf(
   all: readonly Environment[],
   named: readonly string[] | undefined,
-): { shown: Environment[]; missing: string[] } {
-  if (named === undefined) return { shown: [...all], missing: [] };
+): { shown: Environment[]; warnings: string[] } {
+  if (named === undefined) return { shown: [...all], warnings: [] };
   const byId = new Map(all.map((environment) => [environment.id, environment]));
   const shown = named.flatMap((id) => byId.get(id) ?? []);
-  return { shown, missing: named.filter((id) => !byId.has(id)) };
+  const missing = named.filter((id) => !byId.has(id));
+  const warnings = missing.map(
+    (id) => `The configuration names the environment "${id}", which does not exist in the project.`,
+  );
+  return { shown, warnings };
 }
 
-/** The one that is backed up when nothing is said: the default branch's, else production, else the first. */
-export function defaultOf(
-  shown: readonly Environment[],
-  defaultBranch?: string,
-): Environment | undefined {
+/** The one that is backed up when nothing is said: the main one, else production, else the first. */
+function defaultOf(shown: readonly Environment[]): Environment | undefined {
   return (
-    shown.find(({ id }) => id === defaultBranch) ??
     shown.find(({ is_main: isMain }) => isMain === true) ??
     shown.find(({ type }) => type === 'production') ??
     shown[0]
@@ -40,7 +40,8 @@ export function environmentOf(
   id: string | undefined,
   named?: readonly string[],
 ): Environment {
-  const found = id === undefined ? defaultOf(shownOf(all, named).shown) : byName(all, id);
+  const found =
+    id === undefined ? defaultOf(shownOf(all, named).shown) : all.find((one) => one.id === id);
   if (found !== undefined) return found;
   const ids = all.map((environment) => environment.id).join(', ');
   throw upsunErrors.unknownEnvironment({
@@ -49,10 +50,6 @@ export function environmentOf(
         ? 'The project has no environment that could be backed up.'
         : `The project has no environment "${id}". It has: ${ids || 'none'}.`,
   });
-}
-
-function byName(all: readonly Environment[], id: string): Environment | undefined {
-  return all.find((environment) => environment.id === id);
 }
 
 /** `dirty` is the platform's word for an active one on which an activity runs. */
@@ -70,6 +67,11 @@ export function offers(environment: Environment, operation: string): boolean {
   return environment._links[`#${operation}`] !== undefined;
 }
 
+/** Whether the platform offers no backup of it, although it is active and idle. */
+export function lacksOffer(environment: Environment): boolean {
+  return isActive(environment) && !isBusy(environment) && !offers(environment, 'backup');
+}
+
 /**
  * The environment as it is now, read again once where it offers no backup though nothing is in the way: the vendor's
  * own command line does the same, since what is offered follows a moment later.
@@ -80,7 +82,7 @@ export async function readOffering(
   signal: AbortSignal,
 ): Promise<Environment> {
   const first = await api.readEnvironment(id, signal);
-  if (offers(first, 'backup') || !isActive(first) || isBusy(first)) return first;
+  if (!lacksOffer(first)) return first;
   await pauseFor(REREAD_AFTER, signal);
   return api.readEnvironment(id, signal);
 }

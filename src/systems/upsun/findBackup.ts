@@ -1,6 +1,6 @@
 import type { HostedRef } from '../../core/model';
 import type { RunContext } from '../../core/ports';
-import { isStatus } from '../shared/jsonApi';
+import { ifNotFound } from '../shared/jsonApi';
 import type { UpsunConnections } from './connection';
 import { upsunErrors } from './errors';
 import { readHoldings } from './listing';
@@ -33,11 +33,7 @@ export async function findBackup(
     const names = [...failures.keys()].join(', ');
     if (names !== '') missed = ` These environments could not be checked: ${names}.`;
   } else {
-    try {
-      lists.set(group, await api.backups(group, context.signal));
-    } catch (error) {
-      if (!isStatus(error, 404)) throw error;
-    }
+    lists.set(group, (await api.backups(group, context.signal).catch(ifNotFound)) ?? []);
   }
   for (const [environment, beside] of lists) {
     const backup = beside.find((each) => each.id === id);

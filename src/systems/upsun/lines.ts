@@ -1,4 +1,5 @@
 import type { PlanLine } from '../../core/plan';
+import { warning, blocker } from '../../core/planLines';
 import { WAKES } from './activate';
 import { isActive, isBusy, offers } from './environments';
 import type { Environment } from './wire';
@@ -23,22 +24,20 @@ export function stateLines(
   if (!isActive(environment)) return [inactiveLine(environment, answers, purpose)];
   if (isBusy(environment)) {
     return [
-      {
-        severity: 'warning',
-        code: 'upsun.waits',
-        title: `Another activity is running on ${id}: this operation waits until it ends`,
-        detail: `The platform runs one activity at a time on an environment, and reports the state "${status ?? 'dirty'}".`,
-      },
+      warning(
+        'upsun.waits',
+        `Another activity is running on ${id}: this operation waits until it ends`,
+        `The platform runs one activity at a time on an environment, and reports the state "${status ?? 'dirty'}".`,
+      ),
     ];
   }
   if (purpose === 'restored to' || offers(environment, 'backup')) return [];
   return [
-    {
-      severity: 'blocker',
-      code: 'upsun.notOffered',
-      title: `The platform does not allow a backup of ${id}`,
-      detail: `The environment is active and idle, so the user of the API token lacks a role: admin for environments of ${environment.type === undefined ? 'its type' : `type ${environment.type}`}.`,
-    },
+    blocker(
+      'upsun.notOffered',
+      `The platform does not allow a backup of ${id}`,
+      `The environment is active and idle, so the user of the API token lacks a role: admin for environments of ${environment.type === undefined ? 'its type' : `type ${environment.type}`}.`,
+    ),
   ];
 }
 
@@ -50,22 +49,20 @@ function inactiveLine(
   const { id, status } = environment;
   const wake = WAKES[status ?? ''];
   if (wake === undefined) {
-    return {
-      severity: 'blocker',
-      code: 'upsun.notActive',
-      title: `${id} is ${status ?? 'in an unknown state'}`,
-      detail: `Only active environments can be ${purpose}.`,
-    };
+    return blocker(
+      'upsun.notActive',
+      `${id} is ${status ?? 'in an unknown state'}`,
+      `Only active environments can be ${purpose}.`,
+    );
   }
   const { operation } = wake;
   const isPaused = operation === 'resume';
   if (!offers(environment, operation)) {
-    return {
-      severity: 'blocker',
-      code: 'upsun.notActive',
-      title: `${id} is ${status ?? ''}, and the platform does not allow you to ${operation} it`,
-      detail: `Only active environments can be ${purpose}. The user of the API token may lack the role, or the project may have reached its limit of active environments.`,
-    };
+    return blocker(
+      'upsun.notActive',
+      `${id} is ${status ?? ''}, and the platform does not allow you to ${operation} it`,
+      `Only active environments can be ${purpose}. The user of the API token may lack the role, or the project may have reached its limit of active environments.`,
+    );
   }
   const isAgreed = answers?.[operation] === 'yes';
   const verb = isPaused ? 'Resume' : 'Activate';

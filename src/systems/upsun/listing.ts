@@ -1,5 +1,5 @@
 import pLimit from 'p-limit';
-import { isCancellation } from '../../core/errors';
+import { isCancellation, messageOf } from '../../core/errors';
 import type { HostedBackup, HostedListing } from '../../core/model';
 import type { RunContext } from '../../core/ports';
 import type { UpsunApi } from './api';
@@ -35,7 +35,7 @@ export async function readHoldings(
   const { signal } = context;
   const api = await upsun.api();
   const all = await api.environments(signal);
-  const { shown, missing } = shownOf(all, upsun.connection.environments);
+  const { shown, warnings: missing } = shownOf(all, upsun.connection.environments);
   const limit = pLimit(upsun.connection.parallel);
   const backups = new Map<string, UpsunBackup[]>();
   const failures = new Map<string, Error>();
@@ -60,10 +60,7 @@ export async function readHoldings(
   const [first] = failures.values();
   if (first !== undefined && failures.size === shown.length) throw first;
   const warnings = [
-    ...missing.map(
-      (id) =>
-        `The configuration names the environment "${id}", which does not exist in the project.`,
-    ),
+    ...missing,
     ...[...failures].map(([id, { message }]) => `Backups of ${id} are missing here: ${message}`),
   ];
   return { environments: shown, backups, failures, warnings };
@@ -108,7 +105,7 @@ async function readRunning(api: UpsunApi, signal: AbortSignal): Promise<UpsunAct
     return activities.filter(({ state }) => RUNNING.includes(state));
   } catch (error) {
     if (isCancellation(error)) throw error;
-    return `Backups in progress are not shown: ${error instanceof Error ? error.message : String(error)}`;
+    return `Backups in progress are not shown: ${messageOf(error)}`;
   }
 }
 

@@ -1,5 +1,6 @@
 import { defined } from '../../core/defined';
 import type { PlanLine } from '../../core/plan';
+import { warning, info } from '../../core/planLines';
 import { displacedByAnother } from '../../core/retention/limits';
 import type { Displaced } from '../../core/retention/limits';
 import { isKept } from './backupRows';
@@ -81,21 +82,19 @@ export function quotaLine(seen: Forecast, environment: string, whose = 'This bac
     case 'evicts': {
       const [first = '', ...more] = mayGo(seen).map(named);
       const also = more.length === 0 ? '' : ` These will also be deleted: ${more.join(', ')}.`;
-      return {
-        severity: 'warning',
-        code: 'upsun.evicts',
-        title: `${whose} replaces ${first}${more.length === 0 ? '' : ` and ${more.length} more`} of ${environment}`,
-        detail: `${limitsText(seen)}${also} ${HIGHER}`,
-        destructive: true,
-      };
+      return warning(
+        'upsun.evicts',
+        `${whose} replaces ${first}${more.length === 0 ? '' : ` and ${more.length} more`} of ${environment}`,
+        `${limitsText(seen)}${also} ${HIGHER}`,
+        { destructive: true },
+      );
     }
     case 'keepsNone':
-      return {
-        severity: 'warning',
-        code: 'upsun.keepsNone',
-        title: `The retention settings keep no manual backups of ${environment}`,
-        detail: `The documentation does not say what happens to a manual backup in that case. ${HIGHER}`,
-      };
+      return warning(
+        'upsun.keepsNone',
+        `The retention settings keep no manual backups of ${environment}`,
+        `The documentation does not say what happens to a manual backup in that case. ${HIGHER}`,
+      );
     case 'unknown': {
       const [oldest] = mayGo(seen);
       const there = seen.manual === 1 ? 'is 1 manual backup' : `are ${seen.manual} manual backups`;
@@ -110,12 +109,11 @@ export function quotaLine(seen: Forecast, environment: string, whose = 'This bac
       };
     }
     case 'fits':
-      return {
-        severity: 'info',
-        code: 'upsun.quota',
-        title: `No other backup of ${environment} will be deleted`,
-        detail: `It has ${seen.manual} of ${seen.limit} manual backups.`,
-      };
+      return info(
+        'upsun.quota',
+        `No other backup of ${environment} will be deleted`,
+        `It has ${seen.manual} of ${seen.limit} manual backups.`,
+      );
   }
 }
 

@@ -1,7 +1,8 @@
 import type { HostedBackup, HostedRef } from '../../core/model';
 import type { PlanLine, RemovePlan } from '../../core/plan';
+import { blocker, warning, info } from '../../core/planLines';
 import type { RunContext } from '../../core/ports';
-import { carryOut } from './ask';
+import { carryOut } from './activities';
 import { backupRow, isKept, restorable } from './backupRows';
 import type { UpsunConnections } from './connection';
 import { findBackup } from './findBackup';
@@ -17,19 +18,16 @@ export async function planUpsunRemove(
   const { backup, environment, beside } = await findBackup(upsun, ref, context);
   const items: PlanLine[] = [];
   if (!isKept(backup)) {
-    items.push({
-      severity: 'blocker',
-      code: 'upsun.goingAlready',
-      title: `The backup ${backup.id} is already being deleted`,
-    });
+    items.push(blocker('upsun.goingAlready', `The backup ${backup.id} is already being deleted`));
   }
-  items.push({
-    severity: 'warning',
-    code: 'upsun.removed',
-    title: `There is no other copy of ${named(backup)} of ${environment}`,
-    detail: 'Backups on this platform can’t be downloaded.',
-    destructive: true,
-  });
+  items.push(
+    warning(
+      'upsun.removed',
+      `There is no other copy of ${named(backup)} of ${environment}`,
+      'Backups on this platform can’t be downloaded.',
+      { destructive: true },
+    ),
+  );
   const isLast = !beside.some((each) => each.id !== backup.id && restorable(each) === true);
   if (isLast && restorable(backup) === true) {
     items.push({
@@ -40,12 +38,13 @@ export async function planUpsunRemove(
     });
   }
   if (backup.automated === true) {
-    items.push({
-      severity: 'info',
-      code: 'upsun.automated',
-      title: "It was made by the platform's schedule",
-      detail: `It would be deleted automatically${backup.expires_at === undefined ? '' : ` on ${backup.expires_at}`}. The schedule does not change if you delete it now.`,
-    });
+    items.push(
+      info(
+        'upsun.automated',
+        "It was made by the platform's schedule",
+        `It would be deleted automatically${backup.expires_at === undefined ? '' : ` on ${backup.expires_at}`}. The schedule does not change if you delete it now.`,
+      ),
+    );
   }
   return { backup: backupRow(backup, environment), items };
 }
@@ -58,16 +57,11 @@ export async function removeUpsunBackup(
 ): Promise<void> {
   const api = await upsun.api();
   const { backup, environment } = await findBackup(upsun, ref, context);
-  await carryOut(
-    upsun,
-    {
-      what: `the deletion of ${backup.id}`,
-      purpose: `delete the backup ${backup.id} of ${environment}`,
-      method: 'DELETE',
-      path: api.environment(environment) + pathOf('backups', backup.id),
-      type: 'environment.backup.delete',
-      environment,
-    },
-    context,
-  );
+  await carryOut(api, context, {
+    what: `the deletion of ${backup.id}`,
+    method: 'DELETE',
+    path: api.environment(environment) + pathOf('backups', backup.id),
+    type: 'environment.backup.delete',
+    environment,
+  });
 }

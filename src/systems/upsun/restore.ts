@@ -1,13 +1,13 @@
 import type { HostedBackup } from '../../core/model';
 import type { HostedRestoreRequest, RunContext } from '../../core/ports';
 import { readyEnvironment } from './activate';
-import { carryOut } from './ask';
+import { carryOut } from './activities';
 import { backupRow, restorable } from './backupRows';
 import type { UpsunConnections } from './connection';
 import { upsunErrors } from './errors';
 import { findBackup } from './findBackup';
-import { RESTORE } from './listing';
 import { pathOf } from './links';
+import { RESTORE } from './listing';
 import { restoreBody, targetOf } from './restoreAnswers';
 
 /**
@@ -35,22 +35,16 @@ export async function restoreUpsunBackup(
     const why = can === true ? 'The new environment has no name.' : can;
     throw upsunErrors.refused({ message: `The backup ${backup.id} can't be restored: ${why}` });
   }
-  if (target.existing !== undefined) await readyEnvironment(upsun, id, answers, context);
+  if (target.existing !== undefined) await readyEnvironment(api, id, answers, context);
   const href = backup._links['#restore'];
   const path = `${api.environment(own)}${pathOf('backups', backup.id)}/restore`;
-  await carryOut(
-    upsun,
-    {
-      what: `the restore of ${backup.id} to ${id}`,
-      purpose: `restore ${backup.id} to ${id}`,
-      method: 'POST',
-      path: href === undefined ? path : api.path(href),
-      body: restoreBody({ ...target, id }, answers),
-      type: RESTORE,
-      about: id,
-    },
-    context,
-  );
+  await carryOut(api, context, {
+    what: `the restore of ${backup.id} to ${id}`,
+    path: href === undefined ? path : api.path(href),
+    body: restoreBody({ ...target, id }, answers),
+    type: RESTORE,
+    about: id,
+  });
   const after = await api.backup(own, backup.id, signal).catch((error: unknown) => {
     // The restore is done; only what its backup looks like now is not known.
     context.log.warn(`The backup could not be read afterwards: ${String(error)}`);

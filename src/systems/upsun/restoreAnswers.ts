@@ -1,5 +1,6 @@
 import { defined } from '../../core/defined';
 import type { PlanLine, PlanQuestion } from '../../core/plan';
+import { blocker, applying, info } from '../../core/planLines';
 import { described, isActive } from './environments';
 import { YES_NO } from './lines';
 import type { Environment, UpsunBackup } from './wire';
@@ -130,20 +131,19 @@ function nameLines(
   all: readonly Environment[],
 ): PlanLine[] {
   if (existing !== undefined) return [];
-  const blocked = (code: string, title: string, detail: string): PlanLine[] => [
-    { severity: 'blocker', code, title, detail },
-  ];
   if (id === undefined) {
-    return blocked('upsun.needsName', 'The new environment has no name yet', 'Enter a name.');
+    return [blocker('upsun.needsName', 'The new environment has no name yet', 'Enter a name.')];
   }
   if (BAD_NAME.test(id)) {
     const detail =
       'An environment has the name of its branch, so the rules for Git branch names apply.';
-    return blocked('upsun.badName', `"${id}" is not a valid name for an environment`, detail);
+    return [blocker('upsun.badName', `"${id}" is not a valid name for an environment`, detail)];
   }
   if (branchFrom !== undefined && !all.some((each) => each.id === branchFrom)) {
     const detail = 'Choose an existing environment.';
-    return blocked('upsun.noParent', `The parent environment ${branchFrom} does not exist`, detail);
+    return [
+      blocker('upsun.noParent', `The parent environment ${branchFrom} does not exist`, detail),
+    ];
   }
   return [];
 }
@@ -160,43 +160,40 @@ export function codeLines(
 ): PlanLine[] {
   const withCode = code !== 'no';
   const at = commit === undefined ? '' : ` (commit ${commit})`;
-  return [
-    {
-      severity: 'info',
-      code: 'upsun.code',
-      title: withCode
+  return applying(
+    info(
+      'upsun.code',
+      withCode
         ? `The code of the backup${at} is deployed with the data; Git does not change`
         : 'Only the data is restored; the deployed code does not change',
-      detail: withCode
+      withCode
         ? 'The next push or redeployment deploys the code in Git again. To keep the restored code, revert it in Git too.'
         : 'Make sure that the current code works with the older data.',
+      {
+        questions: [
+          {
+            answer: 'code',
+            title: 'Restore the code',
+            value: withCode ? 'yes' : 'no',
+            options: YES_NO,
+          },
+        ],
+      },
+    ),
+    hasResources && {
+      severity: 'info' as const,
+      code: 'upsun.resources',
+      title: resourcesTitle(resources),
       questions: [
         {
-          answer: 'code',
-          title: 'Restore the code',
-          value: withCode ? 'yes' : 'no',
-          options: YES_NO,
+          answer: 'resources',
+          title: 'Resources of the services',
+          value: resources ?? 'backup',
+          options: RESOURCES,
         },
       ],
     },
-    ...(hasResources
-      ? [
-          {
-            severity: 'info' as const,
-            code: 'upsun.resources',
-            title: resourcesTitle(resources),
-            questions: [
-              {
-                answer: 'resources',
-                title: 'Resources of the services',
-                value: resources ?? 'backup',
-                options: RESOURCES,
-              },
-            ],
-          },
-        ]
-      : []),
-  ];
+  );
 }
 
 function resourcesTitle(resources: string | undefined): string {
@@ -206,19 +203,12 @@ function resourcesTitle(resources: string | undefined): string {
 }
 
 /** Answers that are none. */
-export function badAnswers({ code, resources }: Answers): PlanLine[] {
-  const one = (code_: string, title: string): PlanLine[] => [
-    { severity: 'blocker', code: code_, title },
-  ];
-  return [
-    ...(code === undefined || YES_NO.some(({ value }) => value === code)
-      ? []
-      : one('upsun.badAnswer', `The choice for the code must be "yes" or "no", not "${code}"`)),
-    ...(resources === undefined || RESOURCES.some(({ value }) => value === resources)
-      ? []
-      : one(
-          'upsun.badAnswer',
-          `The choice for resources must be one of ${RESOURCES.map(({ value }) => value).join(', ')}, not "${resources}"`,
-        )),
-  ];
+export function badAnswers({ code = 'yes', resources = 'backup' }: Answers): PlanLine[] {
+  const known = RESOURCES.map(({ value }) => value);
+  const bad = (title: string) => blocker('upsun.badAnswer', `The choice for ${title}`);
+  return applying(
+    !['yes', 'no'].includes(code) && bad(`the code must be "yes" or "no", not "${code}"`),
+    !known.includes(resources) &&
+      bad(`resources must be one of ${known.join(', ')}, not "${resources}"`),
+  );
 }

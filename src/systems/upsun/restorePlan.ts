@@ -1,11 +1,12 @@
 import { defined } from '../../core/defined';
 import type { PlanLine } from '../../core/plan';
+import { applying, blocker, warning, info } from '../../core/planLines';
 import type { HostedRestoreLines, HostedRestoreRequest, RunContext } from '../../core/ports';
 import type { UpsunApi } from './api';
 import { CONSISTENT, keptIn } from './backupPlan';
 import { backupRow, restorable } from './backupRows';
 import type { UpsunConnections } from './connection';
-import { isActive, isBusy, offers, readOffering } from './environments';
+import { isActive, readOffering, lacksOffer } from './environments';
 import { findBackup } from './findBackup';
 import type { FoundBackup } from './findBackup';
 import { stateLines } from './lines';
@@ -35,23 +36,18 @@ export async function planUpsunRestore(
   ]);
   const { backup, environment: own } = found;
   const of = all.find(({ id }) => id === own) ?? own;
-  const target = await settled(api, targetOf(answers, own, all), signal);
+  const target = targetOf(answers, own, all);
+  if (target.existing !== undefined && lacksOffer(target.existing)) {
+    target.existing = await readOffering(api, target.existing.id, signal);
+  }
   const safety = await safetyOf(api, target, found, kept, signal);
   const can = restorable(backup);
   const isMade = safetyBackup && safety.why === undefined;
   return {
     backup: backupRow(backup, of),
-    items: [
-      ...(can === true
-        ? []
-        : [
-            {
-              severity: 'blocker' as const,
-              code: 'upsun.notRestorable',
-              title: `The backup ${backup.id} can't be restored`,
-              detail: can,
-            },
-          ]),
+    items: applying(
+      can !== true &&
+        blocker('upsun.notRestorable', `The backup ${backup.id} can't be restored`, can),
       ...targetLines(target, answers, own, all),
       ...badAnswers(answers),
       ...(target.existing === undefined
@@ -63,7 +59,7 @@ export async function planUpsunRestore(
       ...codeLines(backup, answers, kept?.sizing_api_enabled === true),
       ...remoteLines(target, all),
       ...(isMade ? safety.items : []),
-    ],
+    ),
     ...(target.id !== undefined && { safety: { mode: CONSISTENT, on: target.id } }),
     ...defined({ noSafetyBackup: safety.why }),
   };
@@ -73,24 +69,12 @@ export async function planUpsunRestore(
 function newLines({ id }: RestoreTarget): PlanLine[] {
   if (id === undefined) return [];
   return [
-    {
-      severity: 'warning',
-      code: 'upsun.costs',
-      title: `${id} is a new environment, and may cost money until it is deleted`,
-      detail: 'It uses resources of the project, like every other environment.',
-    },
+    warning(
+      'upsun.costs',
+      `${id} is a new environment, and may cost money until it is deleted`,
+      'It uses resources of the project, like every other environment.',
+    ),
   ];
-}
-
-async function settled(
-  api: UpsunApi,
-  target: RestoreTarget,
-  signal: AbortSignal,
-): Promise<RestoreTarget> {
-  const { existing } = target;
-  if (existing === undefined || !isActive(existing) || isBusy(existing)) return target;
-  if (offers(existing, 'backup')) return target;
-  return { ...target, existing: await readOffering(api, existing.id, signal) };
 }
 
 function replacedLine(
@@ -100,14 +84,12 @@ function replacedLine(
 ): PlanLine {
   const what = withCode ? 'data and deployed code' : 'data';
   const other = id === own ? '' : `, which was made on ${own}`;
-  return {
-    severity: 'warning',
-    code: 'upsun.replaces',
-    title: `All ${what} of ${id} (${type ?? 'type unknown'}) are replaced by those of ${named(backup)}${other}`,
-    detail:
-      'Data written since the backup is lost. The environment is deployed again, and its site does not respond until that is done.',
-    destructive: true,
-  };
+  return warning(
+    'upsun.replaces',
+    `All ${what} of ${id} (${type ?? 'type unknown'}) are replaced by those of ${named(backup)}${other}`,
+    'Data written since the backup is lost. The environment is deployed again, and its site does not respond until that is done.',
+    { destructive: true },
+  );
 }
 
 /** An environment that no branch of a source integration stands behind is deleted by the platform at once. */
@@ -116,13 +98,11 @@ function remoteLines({ id, existing }: RestoreTarget, all: readonly Environment[
   if (id === undefined || !all.some(hasRemote)) return [];
   if (existing !== undefined && hasRemote(existing)) return [];
   return [
-    {
-      severity: 'warning',
-      code: 'upsun.noBranch',
-      title: `The project uses an external repository, which has no branch ${id}`,
-      detail:
-        'With a source integration (GitHub, GitLab, Bitbucket), the platform immediately deletes an environment without a branch. First push a branch with this name.',
-    },
+    warning(
+      'upsun.noBranch',
+      `The project uses an external repository, which has no branch ${id}`,
+      'With a source integration (GitHub, GitLab, Bitbucket), the platform immediately deletes an environment without a branch. First push a branch with this name.',
+    ),
   ];
 }
 
@@ -141,7 +121,7 @@ async function safetyOf(
   if (!isActive(existing)) {
     return none(`${id} is not active, so it can’t be backed up.`);
   }
-  if (!isBusy(existing) && !offers(existing, 'backup')) {
+  if (lacksOffer(existing)) {
     return none(
       `The platform does not allow a backup of ${id}: the user of the API token lacks the role.`,
     );
@@ -160,13 +140,11 @@ async function safetyOf(
   }
   return {
     items: [
-      {
-        severity: 'info',
-        code: 'upsun.safetyBackup',
-        title: `A safety backup of ${id} is made first, in mode "consistent"`,
-        detail:
-          'This pauses its site for 15 to 30 seconds. The restore interrupts the site anyway, and all data in a safety backup should be from the same moment.',
-      },
+      info(
+        'upsun.safetyBackup',
+        `A safety backup of ${id} is made first, in mode "consistent"`,
+        'This pauses its site for 15 to 30 seconds. The restore interrupts the site anyway, and all data in a safety backup should be from the same moment.',
+      ),
       quotaLine(seen, id, 'The safety backup'),
     ],
   };

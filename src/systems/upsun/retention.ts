@@ -25,8 +25,7 @@ import {
   sorted,
 } from './retentionWire';
 import type { DataRetention } from './retentionWire';
-import type { Environment, UpsunActivity } from './wire';
-import { isTold } from './words';
+import type { Environment } from './wire';
 
 /** Milliseconds until what was sent has to be there, and between two looks. */
 export interface ReadBack {
@@ -35,8 +34,6 @@ export interface ReadBack {
 }
 
 const READ_BACK: ReadBack = { limit: 15_000, pause: 1000 };
-/** For messages. */
-const POLICY = 'the change of the backup policy';
 /** Statuses at which nothing was done. */
 const REFUSED = [400, 401, 403, 404, 409, 422, 429];
 const LOCKED = 'The platform does not allow changes to the backup policy of this project';
@@ -99,13 +96,25 @@ export class UpsunRetention implements HostedRetention {
         message: `The backup policy of ${api.where} was changed by somebody else after the plan was made. Nothing was sent.`,
       });
     }
-    try {
-      await followActivities(this.upsun, await patched(api, sent, context), POLICY, context);
-      await this.#settled(api, sent, context);
-      return await this.read(context);
-    } catch (error) {
-      throw isCancellation(error) && !isTold(error) ? afterSending(error) : error;
-    }
+    const task = api.task('the change of the backup policy', context, {
+      isRefusal: (error) => REFUSED.some((status) => isStatus(error, status)),
+      search: { looks: 1, patient: false },
+      next: 'check the current policy',
+    });
+    const path = `${api.project}/settings`;
+    const starting = task.start({
+      send: () =>
+        api.send('PATCH', path, { data_retention: sent }, 'set the backup policy', signal),
+      find: async () => {
+        // If this fails too, the first failure is reported.
+        const stored = await settingsOf(api, signal).catch(() => undefined);
+        return differences(sent, stored).length === 0 ? [] : undefined;
+      },
+      unconfirmed: (lost) => lost,
+    });
+    await followActivities(api, task, await starting.catch(afterSending));
+    await this.#settled(api, sent, context).catch(afterSending);
+    return this.read(context).catch(afterSending);
   }
 
   async #read(
@@ -161,26 +170,9 @@ export class UpsunRetention implements HostedRetention {
   }
 }
 
-/** @returns the activities that it begins, where it says so */
-async function patched(
-  api: UpsunApi,
-  sent: DataRetention,
-  { signal, log }: RunContext,
-): Promise<readonly UpsunActivity[]> {
-  const body = { data_retention: sent };
-  const path = `${api.project}/settings`;
-  try {
-    const accepted = await api.send('PATCH', path, body, 'set the backup policy', signal);
-    return accepted._embedded?.activities ?? [];
-  } catch (error) {
-    if (!(await isHeld(api, sent, error, signal))) throw error;
-    log.warn('The response was lost, but the platform has stored the backup policy.');
-    return [];
-  }
-}
-
-function afterSending(cause: unknown) {
-  return coreErrors.cancelled({
+function afterSending(cause: unknown): never {
+  if (!isCancellation(cause)) throw cause;
+  throw coreErrors.cancelled({
     message:
       'Cancelled while the backup policy was being sent, so the platform may have stored it.',
     next: 'Check the current policy, and change it back if necessary.',
@@ -197,22 +189,6 @@ async function settingsOf(api: UpsunApi, signal: AbortSignal): Promise<DataReten
     signal,
   );
   return settings;
-}
-
-/** Whether it was taken although no good answer came: the connection was cut, or a gateway answered. */
-async function isHeld(
-  api: UpsunApi,
-  sent: DataRetention,
-  error: unknown,
-  signal: AbortSignal,
-): Promise<boolean> {
-  if (signal.aborted || REFUSED.some((status) => isStatus(error, status))) return false;
-  try {
-    return differences(sent, await settingsOf(api, signal)).length === 0;
-  } catch {
-    // What failed first is what is told.
-    return false;
-  }
 }
 
 async function editableOf(api: UpsunApi, signal: AbortSignal): Promise<true | string> {

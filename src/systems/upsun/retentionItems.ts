@@ -1,9 +1,10 @@
 import type { PlanLine } from '../../core/plan';
+import { blocker, warning, info } from '../../core/planLines';
 import { goingSooner } from '../../core/retention/forecast';
 import type { SoonerBackup } from '../../core/retention/forecast';
 import { policyProblems } from '../../core/retention/settings';
 import type { RetentionPolicy, RetainedBackup } from '../../core/retention/settings';
-import { counted } from '../../text/figures';
+import { counted, someText } from '../../text/figures';
 
 /** What is known of a change of one kind's policy. */
 export interface ChangeFacts {
@@ -28,7 +29,7 @@ export function retentionItems(facts: ChangeFacts): PlanLine[] {
   const { kind, after, editable, same } = facts;
   const items: PlanLine[] = [];
   if (editable !== true) {
-    items.push({ severity: 'blocker', code: 'upsun.retentionLocked', title: editable });
+    items.push(blocker('upsun.retentionLocked', editable));
   }
   for (const { severity, field, text } of policyProblems(after)) {
     const title = text.replace(/\.$/, '');
@@ -38,11 +39,11 @@ export function retentionItems(facts: ChangeFacts): PlanLine[] {
   if (items.some(({ severity }) => severity === 'blocker')) return items;
   if (same) {
     const title = `Nothing would change: ${kind} already has these settings`;
-    return [...items, { severity: 'blocker', code: 'upsun.retentionSame', title }];
+    return [...items, blocker('upsun.retentionSame', title)];
   }
   if (after.schedules.length === 0) {
     const title = `No more automatic backups of ${kind} will be made`;
-    items.push({ severity: 'warning', code: 'upsun.retentionNoSchedule', title });
+    items.push(warning('upsun.retentionNoSchedule', title));
   }
   return [...items, ...soonerItems(facts), EXPERIMENTAL];
 }
@@ -63,22 +64,18 @@ function soonerItems({ kind, before, after, existing, now }: ChangeFacts): PlanL
   const environments = [...new Set(sooner.map(({ backup }) => backup.group))];
   return environments.map((environment) => {
     const going = sooner.filter(({ backup }) => backup.group === environment);
-    return {
-      severity: 'warning',
-      code: 'upsun.retentionGoes',
-      title: `${counted(going.length, 'backup')} of ${environment ?? kind} will be deleted earlier: ${namesOf(going, now)}`,
-      detail: `${going.map((one) => toldOf(one, now)).join('. ')}. This is a forecast: the platform does not report when it deletes backups.`,
-      destructive: true,
-    };
+    return warning(
+      'upsun.retentionGoes',
+      `${counted(going.length, 'backup')} of ${environment ?? kind} will be deleted earlier: ${namesOf(going, now)}`,
+      `${going.map((one) => toldOf(one, now)).join('. ')}. This is a forecast: the platform does not report when it deletes backups.`,
+      { destructive: true },
+    );
   });
 }
 
 function namesOf(going: readonly SoonerBackup[], now: Date): string {
-  const names = going
-    .slice(0, NAMED)
-    .map(({ backup, after }) => `${backup.id} ${whenText(after, now)}`);
-  const more = going.length - names.length;
-  return more === 0 ? names.join(', ') : `${names.join(', ')} and ${more} more`;
+  const names = going.map(({ backup, after }) => `${backup.id} ${whenText(after, now)}`);
+  return someText(names, NAMED);
 }
 
 function toldOf({ backup, before, after, why }: SoonerBackup, now: Date): string {
@@ -93,13 +90,11 @@ function whenText(time: Date, now: Date): string {
   return time <= now ? 'immediately' : `on ${time.toISOString().slice(0, 10)}`;
 }
 
-const EXPERIMENTAL: PlanLine = {
-  severity: 'info',
-  code: 'upsun.retentionExperimental',
-  title: 'The new settings are read again afterwards and compared',
-  detail:
-    'The platform marks them as experimental and does not document how it merges changes, so all settings are sent.',
-};
+const EXPERIMENTAL = info(
+  'upsun.retentionExperimental',
+  'The new settings are read again afterwards and compared',
+  'The platform marks them as experimental and does not document how it merges changes, so all settings are sent.',
+);
 
 /** Where a problem is, in the words of all who show it: "schedule 2". */
 function fieldText(field: string): string {

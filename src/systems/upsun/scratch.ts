@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import type { HostedRef } from '../../core/model';
 import type { HostedRehearsal, RunContext } from '../../core/ports';
-import { carryOut } from './ask';
-import { restorable } from './backupRows';
+import { carryOut } from './activities';
+import { newestRestorable } from './backupRows';
 import type { UpsunConnections } from './connection';
 import { environmentOf, isActive } from './environments';
 import { upsunErrors } from './errors';
@@ -34,9 +34,7 @@ export async function upsunRehearsal(
     ...(parent !== undefined && isActive(parent) ? { branchFrom: own } : {}),
   };
   if (ref !== undefined) return { ref, place, answers };
-  const [newest] = (await api.backups(own, signal))
-    .filter((backup) => restorable(backup) === true)
-    .sort((a, b) => (b.created_at ?? '').localeCompare(a.created_at ?? ''));
+  const newest = newestRestorable(await api.backups(own, signal));
   if (newest !== undefined) return { ref: { id: newest.id, group: own }, place, answers };
   throw upsunErrors.unknownBackup({
     message: `${api.where} has no backup of ${own} that can be restored.`,
@@ -66,29 +64,18 @@ export async function removeUpsunRehearsal(
   if (found === undefined) return;
   const path = api.environment(place);
   if (isActive(found)) {
-    await carryOut(
-      upsun,
-      {
-        what: `the deactivation of ${place}`,
-        purpose: `deactivate ${place}`,
-        method: 'POST',
-        path: `${path}/deactivate`,
-        type: 'environment.deactivate',
-        environment: place,
-      },
-      context,
-    );
+    await carryOut(api, context, {
+      what: `the deactivation of ${place}`,
+      path: `${path}/deactivate`,
+      type: 'environment.deactivate',
+      environment: place,
+    });
   }
-  await carryOut(
-    upsun,
-    {
-      what: `the deletion of ${place}`,
-      purpose: `delete ${place}`,
-      method: 'DELETE',
-      path,
-      type: 'environment.delete',
-      about: place,
-    },
-    context,
-  );
+  await carryOut(api, context, {
+    what: `the deletion of ${place}`,
+    method: 'DELETE',
+    path,
+    type: 'environment.delete',
+    about: place,
+  });
 }

@@ -16,7 +16,7 @@ export async function upsunStatus(
 ): Promise<ClusterStatus> {
   const api = await upsun.api();
   const [project, all] = await Promise.all([api.readProject(signal), api.environments(signal)]);
-  const { shown, missing } = shownOf(all, upsun.connection.environments);
+  const { shown, warnings: missing } = shownOf(all, upsun.connection.environments);
   const reason = unwell(project);
   return {
     ...defined({ title: project.title, datacenter: project.region }),
@@ -24,10 +24,7 @@ export async function upsunStatus(
     ...defined({ reason }),
     servers: [],
     warnings: [
-      ...missing.map(
-        (id) =>
-          `The configuration names the environment "${id}", which does not exist in the project.`,
-      ),
+      ...missing,
       ...(shown.some(isActive) ? [] : ['No environment is active, so none can be backed up.']),
     ],
   };

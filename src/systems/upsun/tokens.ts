@@ -1,8 +1,10 @@
 import { Readable } from 'node:stream';
+import * as z from 'zod';
 import { redact } from '../../core/redact';
 import { HttpClient, HttpStatusError } from '../shared/http';
 import type { HttpSettings } from '../shared/http';
-import { retryAfter, withRetries } from '../shared/retry';
+import { repeatAt, parseJson } from '../shared/jsonApi';
+import { withRetries } from '../shared/retry';
 import { sharedTokens, TokenKeeper } from '../shared/tokens';
 import type { Token } from '../shared/tokens';
 import { upsunErrors } from './errors';
@@ -50,7 +52,7 @@ async function exchange(settings: HttpSettings, apiToken: string): Promise<Token
     return text;
   };
   try {
-    const answer = await withRetries(ask, judge, signal);
+    const answer = await withRetries(ask, repeatAt(PASSING), signal);
     return read(answer, asked, settings.where);
   } catch (error) {
     throw told(error, settings.where, apiToken);
@@ -59,28 +61,16 @@ async function exchange(settings: HttpSettings, apiToken: string): Promise<Token
   }
 }
 
-function judge(error: unknown) {
-  return error instanceof HttpStatusError && PASSING.includes(error.status)
-    ? { after: retryAfter(error.headers['retry-after'], Date.now()) }
-    : undefined;
-}
-
 function read(answer: string, asked: number, where: string): Token {
-  let value: unknown;
-  try {
-    value = JSON.parse(answer);
-  } catch {
-    value = undefined;
-  }
-  const parsed = tokenSchema.safeParse(value);
-  if (!parsed.success) {
+  const parsed = parseJson(answer, tokenSchema);
+  if (parsed === undefined) {
     // Its cause could quote the token.
     throw upsunErrors.notApi({
       message: `${where} was asked for an access token, but responded with something else.`,
       next: 'Check `authAddress`: https://auth.upsun.com, or https://auth.api.platform.sh.',
     });
   }
-  const { access_token: token, expires_in: seconds } = parsed.data;
+  const { access_token: token, expires_in: seconds } = parsed;
   return {
     value: token,
     ...(seconds !== undefined && { expires: asked + seconds * 1000 }),
@@ -114,20 +104,8 @@ function told(error: unknown, where: string, apiToken: string): unknown {
 
 /** What the platform says of a failure, where it says it as its API does. */
 export function wordsOf(text: string): string | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-  if (typeof value !== 'object' || value === null) return undefined;
-  const {
-    error,
-    error_description: more,
-    message,
-    title,
-    detail,
-  } = value as Record<string, unknown>;
+  const fields = parseJson(text, z.looseObject({})) ?? {};
+  const { error, error_description: more, message, title, detail } = fields;
   const words = [error, more, message, title, detail].filter(
     (word): word is string => typeof word === 'string' && word !== '',
   );

@@ -111,7 +111,6 @@ export const activitiesSchema = z.array(activitySchema);
 export const acceptedSchema = z.looseObject({
   _embedded: maybe(z.looseObject({ activities: maybe(activitiesSchema) })),
 });
-export type Accepted = z.infer<typeof acceptedSchema>;
 
 /** Of a project's settings: how many backups are kept, as far as it matters to a further one, and how it has resources. */
 export const keptSchema = z.looseObject({

@@ -30,7 +30,7 @@ describe('following what a platform does by itself', () => {
       passes: (error) => error instanceof Error && error.message === 'passing',
       pauses: { first: 100, longest: 400 },
       silence: 2000,
-      told: (each) => void told.push(each),
+      report: (each) => void told.push(each),
       silent: ({ seen, trouble }) =>
         new Error(`silent after ${seen ?? 'nothing'}, ${String(trouble)}`),
       cancelled: (error) => error,
@@ -120,7 +120,7 @@ describe('following what a platform does by itself', () => {
     const pausing = run(['half'], {
       cancelled,
       signal: stop.signal,
-      told: () => setImmediate(() => stop.abort()),
+      report: () => setImmediate(() => stop.abort()),
       pause: undefined as never,
       pauses: { first: 60_000, longest: 60_000 },
       silence: 600_000,

@@ -1,0 +1,199 @@
+import type { ErrorOccurrence } from '../../core/errors';
+import { isCancellation, reworded, hasCode, coreErrors } from '../../core/errors';
+import type { ProgressUpdate, RunContext } from '../../core/ports';
+import { capitalised, counted } from '../../text/figures';
+import type { Followed } from './follow';
+import { follow } from './follow';
+import { repeatAt } from './jsonApi';
+import { pauseFor } from './retry';
+
+/** How the work of a platform is followed. Times are in milliseconds. */
+export interface Platform extends Pick<Followed<unknown>, 'pauses' | 'silence'> {
+  /** In the middle of a sentence: "DC/OS", "the platform". */
+  name: string;
+  /** With cluster and address. */
+  where: string;
+  /** What a person can do about work that is no longer followed: "list the backups to see its status". */
+  next: string;
+  /** Its own error codes that may pass while it works. A lost connection always may. */
+  passing: RegExp;
+  /** Whether a request that failed this way has certainly started nothing. */
+  isRefusal: (error: unknown) => boolean;
+  /** How often to look for work whose response was lost. `patient`: looks that fail do not count. */
+  search: { looks: number; patient: boolean };
+  silent: (occurrence: ErrorOccurrence) => Error;
+}
+
+interface Start<T> {
+  /** Resolves to undefined if the response does not identify the work. */
+  send: () => Promise<T | undefined>;
+  /** Looks for a sign of the work. `lost`: how the request failed, if it did. */
+  find: (lost: Error | undefined) => Promise<T | undefined>;
+  /** The error if there is no sign of it. */
+  unconfirmed: (lost: Error | undefined) => unknown;
+}
+
+interface Watch<T> {
+  /** Resolves to undefined if the platform does not list it. */
+  look: () => Promise<T | undefined>;
+  isOver: (seen: T) => boolean;
+  /** In the platform's own words. */
+  status: (seen: T) => string;
+  /** Replaces the usual progress, which shows the status. */
+  progress?: (seen: T, elapsed: string) => ProgressUpdate;
+  /** The error if it is missing several times in a row. */
+  vanished?: (occurrence: ErrorOccurrence) => Error;
+  /** Replaces the usual error after a long silence. */
+  silent?: (occurrence: ErrorOccurrence) => Error;
+  /** More failures to wait out. */
+  passes?: (error: unknown) => boolean;
+}
+
+const CONNECTION = /^http\.(unreachable|timeout|reset|cut|stalled)$/;
+/** New work may not be listed yet, and servers behind a load balancer may take turns. */
+const MISSING_LOOKS = 5;
+
+/** Work that a platform does by itself: it is requested once, and followed to its end. */
+export class PlatformTask {
+  /** Whether the platform may be working on it. From then on, errors say so. */
+  mayRun = false;
+
+  /** @param what for messages: "the backup of main" */
+  constructor(
+    private readonly platform: Platform,
+    readonly what: string,
+    readonly context: RunContext,
+  ) {}
+
+  /**
+   * Sends the request, and never repeats it. Without a clear response, finds out whether it was accepted.
+   *
+   * @throws the platform's refusal, the error of `unconfirmed`, `core.cancelled`
+   */
+  async start<T>({ send, find, unconfirmed }: Start<T>): Promise<T> {
+    const { what, context, platform } = this;
+    context.progress({ phase: `${capitalised(platform.name)} is starting ${what}` });
+    let lost: Error | undefined;
+    this.mayRun = true;
+    try {
+      const accepted = await send();
+      if (accepted !== undefined) return accepted;
+    } catch (error) {
+      if (isCancellation(error)) throw this.#cancelled(error);
+      this.mayRun = !platform.isRefusal(error);
+      if (!this.mayRun) throw error;
+      lost = error instanceof Error ? error : new Error(String(error));
+      context.log.warn(`Checking whether ${what} has started: ${lost.message}`);
+    }
+    const { looks, patient } = platform.search;
+    let left = looks;
+    const { found } = await this.#follow({
+      look: async () => ({
+        found: await find(lost).catch((error: unknown) => {
+          if (patient || left === 1 || isCancellation(error)) throw error;
+          return undefined;
+        }),
+        left: --left,
+      }),
+      isOver: (seen) => seen.found !== undefined || seen.left === 0,
+      passes: (error) => patient && this.#passes(error),
+      silent: () => lost ?? unconfirmed(lost),
+      progress: (elapsed) => ({ phase: `Checking whether ${what} has started (${elapsed})` }),
+    });
+    if (found === undefined) throw unconfirmed(lost);
+    return found;
+  }
+
+  /**
+   * Reports progress until the work is over, through lost connections and restarts.
+   *
+   * @returns what was seen last, for the caller to judge
+   * @throws the errors of `vanished` and `silent`, `core.cancelled`, a failure that does not pass
+   */
+  async follow<T>(watch: Watch<T>): Promise<T> {
+    const { what, platform } = this;
+    const { name, where, silence } = platform;
+    const { status, vanished = platform.silent, silent = platform.silent } = watch;
+    let missing = 0;
+    let known: T | undefined;
+    const last = await this.#follow({
+      look: async () => {
+        const seen = await watch.look();
+        missing = seen === undefined ? missing + 1 : 0;
+        // Being missing is no change: that would keep a stuck task alive.
+        known = seen ?? known;
+        return { known, isGone: missing >= MISSING_LOOKS };
+      },
+      isOver: ({ isGone }) =>
+        isGone || (known !== undefined && missing === 0 && watch.isOver(known)),
+      passes: (error) => this.#passes(error) || watch.passes?.(error) === true,
+      progress: (elapsed) => {
+        const doing =
+          known === undefined ? `starting ${what}` : `working on ${what}: ${status(known)}`;
+        const own = known === undefined ? undefined : watch.progress?.(known, elapsed);
+        return own ?? { phase: `${capitalised(name)} is ${doing} (${elapsed})` };
+      },
+      silent: ({ trouble: cause }) => {
+        const span = counted(silence / 1000, 'second');
+        const state = `Last status: ${known === undefined ? 'none' : status(known)}.`;
+        const message =
+          cause instanceof Error
+            ? `No response about ${what} for ${span}: ${cause.message} ${state}`
+            : `${where} has reported no progress of ${what} for ${span}. ${state}`;
+        return silent({ message, cause });
+      },
+    });
+    if (!last.isGone && last.known !== undefined) return last.known;
+    throw vanished({ message: `${where} was working on ${what}, but no longer lists it.` });
+  }
+
+  #follow<T>(
+    steps: Pick<Followed<T>, 'look' | 'isOver' | 'passes' | 'silent'> & {
+      progress: (elapsed: string) => ProgressUpdate;
+    },
+  ): Promise<T> {
+    const { name, pauses, silence } = this.platform;
+    const { signal, log, progress } = this.context;
+    const what = capitalised(this.what);
+    let askedPause = 0;
+    return follow({
+      ...steps,
+      look: () =>
+        steps.look().catch((error: unknown) => {
+          if (!this.mayRun || isCancellation(error) || steps.passes(error)) throw error;
+          throw reworded(error, ({ message, next }) => ({
+            message: `${message} ${what} can no longer be followed. If it has already started, ${name} will finish it.`,
+            next: `${next} Then ${this.platform.next}.`,
+          }));
+        }),
+      report: ({ trouble, elapsed }) => {
+        const span = elapsedText(elapsed);
+        askedPause = 0;
+        if (!(trouble instanceof Error)) return progress(steps.progress(span));
+        askedPause = Math.min(silence, repeatAt([429])(trouble.cause)?.after ?? 0);
+        log.warn(`${what} could not be checked: ${trouble.message}`);
+        progress({ phase: `Waiting for ${name} to respond again (${span})` });
+      },
+      pause: (milliseconds) => pauseFor(Math.max(milliseconds, askedPause), signal),
+      cancelled: (error) => (this.mayRun ? this.#cancelled(error) : error),
+      pauses,
+      silence,
+      signal,
+    });
+  }
+
+  #passes(error: unknown): boolean {
+    return hasCode(error, CONNECTION) || hasCode(error, this.platform.passing);
+  }
+
+  #cancelled(cause: unknown): Error {
+    const { name, next } = this.platform;
+    const message = `Cancelled: ${this.what} is no longer being followed. If it has already started, ${name} will finish it.`;
+    return coreErrors.cancelled({ message, next: `${capitalised(next)}.`, cause });
+  }
+}
+
+function elapsedText(milliseconds: number): string {
+  const seconds = Math.floor(milliseconds / 1000);
+  return seconds < 60 ? `${seconds} s` : `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
+}
