@@ -1,104 +1,76 @@
 import { coreErrors } from '../core/errors';
-import type { ClusterStatus, ContentsGroup } from '../core/model';
+import type { ClusterStatus } from '../core/model';
+import { hostedOf } from '../core/operations/context';
 import { resumeInterrupted } from '../core/operations/resume';
-import { lockWhereWritable } from '../core/operations/whereWritable';
-import type { RunContext, SetupOption } from '../core/ports';
-import type { Recovery } from '../core/recovery';
-import { withParts } from './parts';
-import type { Place, Recorded } from './place';
+import { retentionOf, writeRetention } from '../core/operations/retention';
+import { lockWhereWritable, holding } from '../core/operations/whereWritable';
+import type { RunContext } from '../core/ports';
+import type { RetentionChange, RetentionPlan } from '../core/retention/settings';
 import type { ResolvedCluster } from './resolvedCluster';
+import type { Runtime, Recorded } from './runtime';
 
-/** What is asked of a cluster itself, and what brings it back into order. */
-export interface ClusterOperations {
-  status(p: { cluster: ResolvedCluster }, c: RunContext): Promise<ClusterStatus>;
-  /** The cluster's objects; none where its system can't list them. */
-  contents(p: { cluster: ResolvedCluster }, c: RunContext): Promise<ContentsGroup[]>;
-  /** One object as it is now, in the words in which a backup tells it. */
-  liveText(p: { cluster: ResolvedCluster; id: string }, c: RunContext): Promise<string | undefined>;
-  /** Finishes what a run that was cut off has left; gives what was done. */
-  resume(p: Recorded & { cluster: ResolvedCluster }, c: RunContext): Promise<string[]>;
-  /** Where the walk back from lost quorum stands. */
-  recovery(p: { cluster: ResolvedCluster }, c: RunContext): Promise<Recovery>;
-  recover(
-    p: Recorded & { cluster: ResolvedCluster; step: string; answers: Record<string, string> },
-    c: RunContext,
-  ): Promise<Recovery>;
-  /** What *Add Cluster* offers for a field that is picked from a list. */
-  setupOptions(
-    p: { cluster: ResolvedCluster; field: string },
-    c: RunContext,
-  ): Promise<SetupOption[]>;
-}
-
-/** These operations, at a place. */
-export function createClusterOperations({ options, record }: Place): ClusterOperations {
+/** What is asked of a cluster or its platform, and what brings it back into order. */
+export function createClusterOperations({ onCluster, asActivity }: Runtime) {
+  const interrupted = onCluster(async ({ adapter }) => (await adapter.interrupted?.()) ?? []);
+  const resume = asActivity(
+    (parts, _, c) => resumeInterrupted(parts, c),
+    () => ({ kind: 'resume' }),
+  );
   return {
-    status: ({ cluster }, context) =>
-      withParts(cluster, options, context.log, async ({ adapter, encryptor, encryption }) => {
-        const status = await adapter.status(context);
-        const ofKeys = (await encryptor.warnings?.(encryption)) ?? [];
-        const words = ofKeys.map(({ message, next }) => `${message} ${next}`);
-        return { ...status, warnings: [...status.warnings, ...words] };
-      }),
+    status: onCluster(async ({ adapter, encryptor, encryption }, _, c): Promise<ClusterStatus> => {
+      const status = await adapter.status(c);
+      const ofKeys = (await encryptor.warnings?.(encryption)) ?? [];
+      const words = ofKeys.map(({ message, next }) => `${message} ${next}`);
+      return { ...status, warnings: [...status.warnings, ...words] };
+    }),
 
-    contents: ({ cluster }, context) =>
-      withParts(
-        cluster,
-        options,
-        context.log,
-        async ({ adapter }) => (await adapter.contents?.(context)) ?? [],
-      ),
+    /** The cluster's objects; none where its system can't list them. */
+    contents: onCluster(async ({ adapter }, _, c) => (await adapter.contents?.(c)) ?? []),
 
-    liveText: ({ cluster, id }, context) =>
-      withParts(cluster, options, context.log, async ({ adapter }) =>
-        adapter.liveText?.(id, context),
-      ),
+    /** One object as it is now, in the words in which a backup tells it. */
+    liveText: onCluster(async ({ adapter }, p: { id: string }, c) => adapter.liveText?.(p.id, c)),
 
-    async resume({ activityId, cluster }, context) {
-      const left = await withParts(cluster, options, context.log, ({ adapter }) =>
-        Promise.resolve(adapter.interrupted?.() ?? []),
-      );
-      if (left.length === 0) return [];
-      return record(
-        { kind: 'resume', id: activityId, cluster: cluster.connected.name },
-        cluster,
-        context,
-        (c) => withParts(cluster, options, c.log, (parts) => resumeInterrupted(parts, c)),
-      );
-    },
+    /** Finishes what a run that was cut off has left; gives what was done. */
+    resume: async (p: Recorded & { cluster: ResolvedCluster }, c: RunContext) =>
+      (await interrupted(p, c)).length === 0 ? [] : resume(p, c),
 
-    recovery: ({ cluster }, context) =>
-      withParts(cluster, options, context.log, ({ adapter, definition }) => {
-        if (adapter.recovery === undefined) throw noRecovery(definition.title);
-        return adapter.recovery(context);
-      }),
+    /** Where the recovery from lost quorum stands. */
+    recovery: onCluster(({ adapter, definition }, _, c) => {
+      if (adapter.recovery === undefined) throw noRecovery(definition.title);
+      return adapter.recovery(c);
+    }),
 
-    recover: ({ activityId, cluster, step, answers }, context) =>
-      record(
-        { kind: 'recover', id: activityId, cluster: cluster.connected.name, subject: step },
-        cluster,
-        context,
-        (c) =>
-          withParts(cluster, options, c.log, async ({ adapter, definition, vault, name }) => {
-            if (adapter.recover === undefined) throw noRecovery(definition.title);
-            // No backup and no restore of the same cluster meanwhile.
-            const lock = await lockWhereWritable(vault, name, 'recover', c.log);
-            try {
-              const signal = AbortSignal.any([c.signal, lock.signal]);
-              return await adapter.recover(step, answers, { ...c, signal });
-            } finally {
-              await lock.release();
-            }
-          }),
-      ),
+    recover: asActivity(
+      async (parts, p: { step: string; answers: Record<string, string> }, c) => {
+        const recover = parts.adapter.recover?.bind(parts.adapter);
+        if (recover === undefined) throw noRecovery(parts.definition.title);
+        // No backup and no restore of the same cluster meanwhile.
+        const lock = await lockWhereWritable(parts.vault, parts.name, 'recover', c.log);
+        return holding(lock, c, (locked) => recover(p.step, p.answers, locked));
+      },
+      ({ step }) => ({ kind: 'recover', subject: step }),
+    ),
 
-    setupOptions: ({ cluster, field }, context) =>
-      withParts(
-        cluster,
-        options,
-        context.log,
-        async ({ adapter }) => (await adapter.setupOptions?.(field, context)) ?? [],
-      ),
+    /** What *Add Cluster* offers for a field that is picked from a list. */
+    setupOptions: onCluster(
+      async ({ adapter }, p: { field: string }, c) =>
+        (await adapter.setupOptions?.(p.field, c)) ?? [],
+    ),
+
+    /** Backups on the platform, newest first. */
+    listHosted: onCluster((parts, _, c) => hostedOf(parts).list(c)),
+
+    /** How long the platform keeps its backups. */
+    retention: onCluster((parts, _, c) => retentionOf(parts).read(c)),
+
+    planRetention: onCluster((parts, p: { change: RetentionChange }, c) =>
+      retentionOf(parts).plan(p.change, c),
+    ),
+
+    writeRetention: asActivity(
+      (parts, p: { plan: RetentionPlan }, c) => writeRetention(parts, p.plan, c),
+      ({ plan }) => ({ kind: 'retention', subject: plan.change.kind }),
+    ),
   };
 }
 

@@ -30,7 +30,7 @@ import type {
 } from '../core/ports';
 import { formatOf, openSource, withParts } from './parts';
 import type { SourceRef } from './parts';
-import type { Place } from './place';
+import type { Runtime } from './runtime';
 import { plainBytes } from './plainBytes';
 import { readThrough } from './readThrough';
 import type { ResolvedCluster } from './resolvedCluster';
@@ -138,7 +138,7 @@ interface Session {
 }
 
 /** Contents that were opened in one process; sessions live as long as it. */
-export function createContents({ options }: Place): ContentsOperations {
+export function createContents({ options }: Runtime): ContentsOperations {
   const sessions = new Map<number, Session>();
   // Processes come and go: an id of an ended one must not name another backup in the next.
   let lastSession = randomInt(2 ** 40);

@@ -1,58 +1,36 @@
 import { placeText } from '../core/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../core/errors';
-import type { Backup } from '../core/model';
 import { copyBackups } from '../core/operations/copies';
-import type { CopyParts, CopyReport } from '../core/operations/copyLocation';
-import type { CopyTarget, VaultRetention } from '../core/config/policy';
+import type { CopyParts } from '../core/operations/copyLocation';
 import type { RunContext } from '../core/ports';
 import { listCopies } from '../vault/copies/copyVault';
 import { copyErrors } from '../vault/copies/errors';
 import { withLimits } from '../vault/copies/limits';
 import { openFolderVault } from '../vault/folderVault';
 import { openPlace, openVault } from './anyVault';
-import type { Place, Recorded } from './place';
+import type { Runtime, Recorded } from './runtime';
 import type { VaultPlace } from './policyOperations';
 import { vaultOptions } from './vaultOptions';
 
-/** What is done to the copies of backups. */
-export interface CopyOperations {
-  /** As `copyBackups` of the core: undefined where another is at it. */
-  copyBackups(
-    p: Recorded &
-      VaultPlace & {
-        targets: readonly CopyTarget[];
-        /** How long backups stay in the vault. */
-        policy?: VaultRetention | undefined;
-        /** A policy has it done. */
-        scheduled?: boolean | undefined;
-        /** As in `CopyParts`. */
-        onReport?: CopyParts['onReport'];
-      },
-    c: RunContext,
-  ): Promise<CopyReport[] | undefined>;
-  /**
-   * A cluster's backups at the first location that can be read, for when the vault is lost.
-   *
-   * @returns undefined where none can be read: the log says why
-   */
-  firstCopies(
-    p: { cluster: string; locations: readonly string[] },
-    c: Pick<RunContext, 'log' | 'signal'>,
-  ): Promise<{ at: string; backups: Backup[] } | undefined>;
+interface CopyParams
+  extends Recorded, VaultPlace, Pick<CopyParts, 'targets' | 'policy' | 'onReport'> {
+  /** A policy has it done. */
+  scheduled?: boolean | undefined;
 }
 
-export function createCopyOperations({ record }: Place): CopyOperations {
+/** What is done to the copies of backups. */
+export function createCopyOperations({ record }: Runtime) {
   return {
-    copyBackups: ({ activityId, vault, cluster, targets, policy, scheduled, onReport }, context) =>
+    /** As `copyBackups` of the core: undefined where another is at it. */
+    copyBackups: ({ activityId, vault, scheduled, ...parts }: CopyParams, context: RunContext) =>
       record(
-        { kind: 'copy', id: activityId, cluster, ...(scheduled === true ? { scheduled } : {}) },
-        undefined,
+        { kind: 'copy', id: activityId, cluster: parts.cluster, scheduled },
         context,
         (c) =>
           copyBackups(
             {
               vault: openFolderVault(vaultOptions(vault, c.log)),
-              ...{ cluster, targets, policy, onReport },
+              ...parts,
               open: async (to) => {
                 if (to !== vault) return withLimits(await openPlace(to), placeText(to));
                 throw copyErrors.badAddress({
@@ -68,7 +46,15 @@ export function createCopyOperations({ record }: Place): CopyOperations {
         (reports) => reports?.find(({ error }) => error !== undefined)?.error,
       ),
 
-    async firstCopies({ cluster, locations }, { log, signal }) {
+    /**
+     * A cluster's backups at the first location that can be read, for when the vault is lost.
+     *
+     * @returns undefined where none can be read: the log says why
+     */
+    async firstCopies(
+      { cluster, locations }: { cluster: string; locations: readonly string[] },
+      { log, signal }: Pick<RunContext, 'log' | 'signal'>,
+    ) {
       let empty;
       for (const at of locations) {
         try {

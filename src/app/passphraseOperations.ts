@@ -1,19 +1,20 @@
-import { systemById } from '../systems/registry';
 import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
 import type { Backup } from '../core/model';
 import { encryptAgain } from '../core/operations/encryptAgain';
+import { holding } from '../core/operations/whereWritable';
 import type {
   DecryptionSecrets,
   EncryptionRequest,
-  EncryptionWarning,
   Encryptor,
   RunContext,
   Vault,
 } from '../core/ports';
+import { systemById } from '../systems/registry';
 import { openFolderVault } from '../vault/folderVault';
 import { opensHead } from './formerPassphrases';
 import { encryptor } from './parts';
+import type { VaultPlace } from './policyOperations';
 import type { ResolvedCluster } from './resolvedCluster';
 import { vaultOptions } from './vaultOptions';
 
@@ -34,32 +35,22 @@ export interface EncryptedAgain {
 }
 
 /** What is done about the passphrases of backups that are there. */
-export interface PassphraseOperations {
-  /**
-   * Tries passphrases on a cluster's backups, newest first; only their first bytes are read.
-   *
-   * @param p.newest only the newest of them
-   */
-  tryPassphrases(
-    p: { vault: string; cluster: string; decryption: DecryptionSecrets; newest?: boolean },
-    c: RunContext,
-  ): Promise<TriedBackup[]>;
-  /** Encrypts as the cluster's entry says what only a former passphrase opens. */
-  encryptAgain(p: { cluster: ResolvedCluster }, c: RunContext): Promise<EncryptedAgain>;
-  /** What will be, or is, wrong with the keys that backups are encrypted for. */
-  encryptionWarnings(
-    p: { encryption: EncryptionRequest },
-    c: RunContext,
-  ): Promise<EncryptionWarning[]>;
-}
-
-/** These operations, at any place. */
-export function createPassphraseOperations(): PassphraseOperations {
+export function createPassphraseOperations() {
   return {
-    encryptionWarnings: async ({ encryption }) =>
+    /** What will be, or is, wrong with the keys that backups are encrypted for. */
+    encryptionWarnings: async ({ encryption }: { encryption: EncryptionRequest }, _: RunContext) =>
       (await (await encryptor()).warnings?.(encryption)) ?? [],
 
-    async tryPassphrases({ vault: folder, cluster, decryption, newest }, context) {
+    /**
+     * Tries passphrases on a cluster's backups, newest first; only their first bytes are read.
+     *
+     * @param params.newest only the newest of them
+     */
+    async tryPassphrases(
+      params: VaultPlace & { decryption: DecryptionSecrets; newest?: boolean },
+      context: RunContext,
+    ) {
+      const { vault: folder, cluster, decryption, newest } = params;
       const vault = openFolderVault(vaultOptions(folder, context.log));
       const opener = await encryptor();
       const sealed = (await vault.list(cluster)).filter(isSealed);
@@ -75,7 +66,8 @@ export function createPassphraseOperations(): PassphraseOperations {
       return tried;
     },
 
-    async encryptAgain({ cluster }, context) {
+    /** Encrypts as the cluster's entry says what only a former passphrase opens. */
+    async encryptAgain({ cluster }: { cluster: ResolvedCluster }, context: RunContext) {
       const { encryption, decryption, connected } = cluster;
       if (encryption.kind === 'none') {
         throw coreErrors.unsupported({
@@ -86,12 +78,11 @@ export function createPassphraseOperations(): PassphraseOperations {
       const vault = openFolderVault(vaultOptions(cluster.vault, context.log));
       const opener = await encryptor();
       const lock = await vault.lock(connected.name, 're-encrypting');
-      const signal = AbortSignal.any([context.signal, lock.signal]);
       const result: EncryptedAgain = { done: [], left: [] };
-      try {
+      return holding(lock, context, async (locked) => {
         const backups = await vault.list(connected.name);
         for (const backup of backups.filter(isSealed)) {
-          throwIfCancelled(signal);
+          throwIfCancelled(locked.signal);
           const { manifest } = backup;
           if ((await whatOpens(vault, backup, opener, decryption)) === 'present') continue;
           try {
@@ -103,7 +94,7 @@ export function createPassphraseOperations(): PassphraseOperations {
               const plain = systemById(manifest.system.kind)?.format?.ending ?? '.snap';
               const ending = `${plain}.gpg`;
               const parts = { vault, encryptor: opener, decryption, encryption, ending };
-              await encryptAgain(backup, parts, { ...context, signal });
+              await encryptAgain(backup, parts, locked);
             }
             result.done.push(manifest.file);
           } catch (error) {
@@ -115,9 +106,7 @@ export function createPassphraseOperations(): PassphraseOperations {
           }
         }
         return result;
-      } finally {
-        await lock.release();
-      }
+      });
     },
   };
 }

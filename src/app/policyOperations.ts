@@ -1,26 +1,31 @@
+import type { VaultRetention } from '../core/config/policy';
 import { defined } from '../core/defined';
 import { toErrorInfo } from '../core/errors';
-import type { Backup, BackupScope, Verification } from '../core/model';
-import { isHeldUp, planPrune, prune, pruneStopped } from '../core/operations/prune';
-import type { PrunePlan, PruneResult, RecordPrune } from '../core/operations/prune';
+import type { Backup } from '../core/model';
 import type { ClusterParts } from '../core/operations/context';
-import { planPruneHosted, pruneHosted } from '../core/operations/pruneHosted';
+import {
+  isHeldUp,
+  planPrune,
+  prune,
+  pruneStopped,
+  planPruneHosted,
+  pruneHosted,
+} from '../core/operations/prune';
+import type { PrunePlan, PruneResult, RecordPrune } from '../core/operations/prune';
 import { policyBackups, scheduledBackup, scheduledCheck } from '../core/operations/scheduled';
+import type { CheckRun, ScheduledRun, RecordRun } from '../core/operations/scheduled';
 import { paced } from '../core/operations/streams';
 import { checkBackup } from '../core/operations/verify';
 import type { CheckResult } from '../core/operations/verify';
 import { isHostedMode } from '../core/policy/hosted';
 import { policyBackup } from '../core/policy/policyBackup';
-import type { PolicyBackup } from '../core/policy/policyBackup';
-import type { DecryptionSecrets, RunContext } from '../core/ports';
+import type { DecryptionSecrets, RunContext, Vault } from '../core/ports';
 import type { RetentionStop } from '../core/retention/guards';
-import type { VaultRetention } from '../core/config/policy';
 import { rhythmText } from '../core/retention/interval';
-import type { CheckRhythm } from '../core/schedule/checks';
 import { openFolderVault } from '../vault/folderVault';
 import { encryptor, formatOf, openSource, withParts } from './parts';
-import type { Place, Recorded } from './place';
 import type { ResolvedCluster } from './resolvedCluster';
+import type { Runtime, Recorded } from './runtime';
 import { vaultOptions } from './vaultOptions';
 
 /** A cluster's folder in a vault: what needs no connection and no secret. */
@@ -37,68 +42,21 @@ export interface VaultPlace {
  */
 export type PolicyPlace = VaultPlace | { cluster: ResolvedCluster; mode?: string | undefined };
 
-/** What a policy has done: by a person, or by the agent. */
-export interface PolicyOperations {
-  /** What a policy lets go of now, and why. */
-  planPrune(p: PolicyPlace & { policy: VaultRetention }, c: RunContext): Promise<PrunePlan>;
-  /**
-   * Deletes it; with `plan`, nothing that it does not name. An activity only where something goes, or is held up.
-   *
-   * @param p `known`: what has held it up before; as long as that does, it is no activity again
-   */
-  prune(
-    p: Recorded &
-      PolicyPlace & {
-        policy: VaultRetention;
-        plan?: PrunePlan | undefined;
-        known?: RetentionStop['code'] | undefined;
-      },
-    c: RunContext,
-  ): Promise<PruneResult>;
-  /** Holds a backup for ever, or no longer. */
-  pin(p: VaultPlace & { id: string; pin: boolean }, c: RunContext): Promise<Backup>;
-  /**
-   * A backup by a schedule, into the vault or on the platform. Under the cluster's lock it looks whether one
-   * was begun since then, and makes none if so: undefined, and no activity. Gives the backup's id.
-   */
-  scheduledBackup(
-    p: Recorded & {
-      cluster: ResolvedCluster;
-      /** The interval, for the manifest. */
-      schedule: string;
-      /** ISO 8601. */
-      since: string;
-      mode?: string | undefined;
-      scope?: BackupScope | undefined;
-      /** Called under the lock, once it is certain that one is to be made; where it throws, none is. */
-      before?: ((signal: AbortSignal) => Promise<void>) | undefined;
-    },
-    c: RunContext,
-  ): Promise<{ id: string } | undefined>;
-  /**
-   * The backups of a cluster as its policy sees them: those of the side on which the mode keeps them, where a cluster is
-   * given; those of a vault, which takes no secret, else.
-   */
-  policyBackups(p: PolicyPlace, c: RunContext): Promise<PolicyBackup[]>;
-  /**
-   * Reads a backup back and keeps what was found in its manifest, as the agent does it: slowly, and where it can't be
-   * opened here (the private key is elsewhere) by the sum of what lies on the disk. Undefined where another is at it.
-   */
-  scheduledCheck(
-    p: Recorded &
-      VaultPlace & {
-        id: string;
-        decryption: DecryptionSecrets;
-        /** Bytes a second. */
-        rate?: number | undefined;
-        /** The policy's: under the lock, one that is not due any more is left. */
-        rhythm?: CheckRhythm | undefined;
-      },
-    c: RunContext,
-  ): Promise<Verification | undefined>;
+type PruneParams = Recorded &
+  PolicyPlace & {
+    policy: VaultRetention;
+    plan?: PrunePlan | undefined;
+    known?: RetentionStop['code'] | undefined;
+  };
+
+interface CheckParams extends Recorded, VaultPlace, Pick<CheckRun, 'id' | 'rhythm'> {
+  decryption: DecryptionSecrets;
+  /** Bytes a second. */
+  rate?: number | undefined;
 }
 
-export function createPolicyOperations({ options, record, beside }: Place): PolicyOperations {
+/** What a policy has done: by a person, or by the agent. */
+export function createPolicyOperations({ options, record, onCluster, threaded }: Runtime) {
   const vaultOf = ({ vault }: Pick<VaultPlace, 'vault'>, { log }: RunContext) =>
     openFolderVault(vaultOptions(vault, log));
 
@@ -106,15 +64,14 @@ export function createPolicyOperations({ options, record, beside }: Place): Poli
   function onSide<T>(
     place: PolicyPlace,
     context: RunContext,
-    inVault: (place: VaultPlace) => Promise<T>,
+    inVault: (parts: { vault: Vault; cluster: string }) => Promise<T>,
     onPlatform: (parts: ClusterParts) => Promise<T>,
   ): Promise<T> {
-    if ('vault' in place) return inVault(place);
-    const { vault, connected } = place.cluster;
+    if ('vault' in place) return inVault({ ...place, vault: vaultOf(place, context) });
     return withParts(place.cluster, options, context.log, (parts) =>
       isHostedMode(parts, place.mode)
         ? onPlatform(parts)
-        : inVault({ vault, cluster: connected.name }),
+        : inVault({ vault: parts.vault, cluster: parts.name }),
     );
   }
 
@@ -122,14 +79,20 @@ export function createPolicyOperations({ options, record, beside }: Place): Poli
     onSide(
       p,
       context,
-      (place) => planPrune({ ...place, policy: p.policy, vault: vaultOf(place, context) }, context),
+      (place) => planPrune({ ...place, policy: p.policy }, context),
       (parts) => planPruneHosted(parts, p.policy, context),
     );
 
   return {
+    /** What a policy lets go of now, and why. */
     planPrune: plan,
 
-    async prune({ activityId, ...p }, context) {
+    /**
+     * Deletes it; with `plan`, nothing that it does not name. An activity only where something goes, or is held up.
+     *
+     * @param p `known`: what has held it up before; as long as that does, it is no activity again
+     */
+    async prune({ activityId, ...p }: PruneParams, context: RunContext): Promise<PruneResult> {
       const now = await plan(p, context);
       const going = now.items.filter(({ keep }) => !keep).length;
       const { stopped } = now;
@@ -140,64 +103,58 @@ export function createPolicyOperations({ options, record, beside }: Place): Poli
       const activity = {
         kind: 'prune' as const,
         id: activityId,
-        cluster: now.cluster,
+        cluster: p.cluster,
         subject: going === 1 ? '1 backup' : `${going === 0 ? 'no' : going} backups`,
         // A person was shown a plan.
-        ...(shown === undefined ? { scheduled: true } : {}),
+        scheduled: shown === undefined,
       };
-      const recorded: RecordPrune = (c, run) =>
-        record(
-          activity,
-          'vault' in p ? undefined : p.cluster,
-          c,
-          run,
-          undefined,
-          (result) => result.stopped && toErrorInfo(pruneStopped(result.stopped)),
-        );
+      const failure = ({ stopped: by }: PruneResult) => by && toErrorInfo(pruneStopped(by));
+      const recorded: RecordPrune = (c, run) => record(activity, c, run, undefined, failure);
       return onSide(
         p,
         context,
-        (place) =>
-          prune(
-            { ...place, vault: vaultOf(place, context), policy, plan: shown },
-            context,
-            recorded,
-          ),
+        (place) => prune({ ...place, policy, plan: shown }, context, recorded),
         (parts) => pruneHosted(parts, { policy, plan: shown }, context, recorded),
       );
     },
 
-    pin: (p, context) =>
+    /** Holds a backup for ever, or no longer. */
+    pin: (p: VaultPlace & { id: string; pin: boolean }, context: RunContext) =>
       vaultOf(p, context).update(p.id, ({ pin: _, ...manifest }) =>
         p.pin ? { ...manifest, pin: true } : manifest,
       ),
 
-    scheduledBackup: ({ activityId, cluster, ...run }, context) =>
-      withParts(cluster, options, context.log, (parts) => {
-        const activity = {
-          kind: 'backup' as const,
-          id: activityId,
-          cluster: parts.name,
-          subject: rhythmText(run.schedule),
-          scheduled: true,
-        };
-        return scheduledBackup(
-          beside(parts),
-          run,
-          (c, make) => record(activity, cluster, c, make, ({ id }) => id),
-          context,
-        );
-      }),
+    /**
+     * A backup by a schedule, into the vault or on the platform. Under the cluster's lock it looks whether one
+     * was begun since then, and makes none if so: undefined, and no activity. Gives the backup's id.
+     */
+    scheduledBackup: onCluster(
+      (parts, run: Recorded & ScheduledRun & { cluster: ResolvedCluster }, context) => {
+        const { activityId: id, cluster } = run;
+        const subject = rhythmText(run.schedule);
+        const about = { kind: 'backup', id, cluster, subject, scheduled: true } as const;
+        const recorded: RecordRun = (c, make) => record(about, c, make, (made) => made.id);
+        return scheduledBackup(threaded(parts), run, recorded, context);
+      },
+    ),
 
-    policyBackups: (p, context) =>
+    /**
+     * The backups of a cluster as its policy sees them: those of the side on which the mode keeps them, where a cluster is
+     * given; those of a vault, which takes no secret, else.
+     */
+    policyBackups: (p: PolicyPlace, context: RunContext) =>
       onSide(
         p,
         context,
-        async (place) => (await vaultOf(place, context).list(place.cluster)).map(policyBackup),
+        async ({ vault, cluster }) => (await vault.list(cluster)).map(policyBackup),
         (parts) => policyBackups(parts, 'vault' in p ? undefined : p.mode, context),
       ),
 
-    async scheduledCheck({ activityId, decryption, rate, ...p }, context) {
+    /**
+     * Reads a backup back and keeps what was found in its manifest, as the agent does it: slowly, and where it can't be
+     * opened here (the private key is elsewhere) by the sum of what lies on the disk. Undefined where another is at it.
+     */
+    async scheduledCheck({ activityId, decryption, rate, ...p }: CheckParams, context: RunContext) {
       const check = async (backup: Backup, c: RunContext) => {
         const ref = { kind: 'backup', vault: p.vault, id: p.id } as const;
         const whole = { ...(await openSource(ref, c.log)), backup };
@@ -210,7 +167,6 @@ export function createPolicyOperations({ options, record, beside }: Place): Poli
         };
         return record(
           activity,
-          undefined,
           c,
           async (inner): Promise<CheckResult> => {
             const stored =
@@ -221,7 +177,7 @@ export function createPolicyOperations({ options, record, beside }: Place): Poli
               decryption,
               format: await formatOf(whole),
             };
-            return checkBackup({ ...stored, backup }, { ...beside(parts), vault }, inner);
+            return checkBackup({ ...stored, backup }, { ...threaded(parts), vault }, inner);
           },
           () => p.id,
           ({ error }) => error,

@@ -14,14 +14,13 @@ import {
   toErrorInfo,
 } from '../core/errors';
 import type { HostedRef, Rehearsal, RestoreChoices } from '../core/model';
-import type { HostedRestorePlan, PlannedChange } from '../core/plan';
-import { isActive } from '../core/restoreChoices';
-import { planHostedRestore } from '../core/operations/hosted';
+import type { ClusterParts } from '../core/operations/context';
+import { planHostedRestore } from '../core/operations/hostedRestore';
 import { planRestore } from '../core/operations/planRestore';
 import { restore } from '../core/operations/restore';
-import { whereWritable } from '../core/operations/whereWritable';
-import type { ClusterParts } from '../core/operations/context';
 import type { StoredSource } from '../core/operations/source';
+import { whereWritable } from '../core/operations/whereWritable';
+import type { PlannedChange } from '../core/plan';
 import type {
   Contents,
   DecryptionSecrets,
@@ -31,61 +30,33 @@ import type {
   ScratchSystem,
   SystemDefinition,
 } from '../core/ports';
+import { isActive } from '../core/restoreChoices';
 import { VERSION } from '../core/version';
+import { systemById } from '../systems/registry';
+import { someText } from '../text/figures';
 import { openFolderVault } from '../vault/folderVault';
 import { rm } from '../vault/patient';
-import { systemById } from '../systems/registry';
 import { formatOf, openSource, withParts } from './parts';
 import type { SourceRef } from './parts';
-import type { Place, Recorded } from './place';
 import { plainBytes } from './plainBytes';
 import { readThrough } from './readThrough';
-import type { ResolvedCluster } from './resolvedCluster';
+import type { Runtime, Recorded } from './runtime';
 import { openScratch } from './state/scratch';
 import { vaultOptions } from './vaultOptions';
 
-/** Differences that a message names before it counts the rest. */
-const NAMED = 5;
 /** Stands in for the values of secrets, in base64: the engine of a rehearsal does not get the real ones. */
 const PAYLOAD = Buffer.from('rehearsal').toString('base64');
 
-/** A backup restored into a system of its own, to see that it can be. */
-export interface RehearsalOperations {
-  /**
-   * Starts an empty system, restores the backup into it, compares all that both hold, and throws the system away. What
-   * was found stands in the backup's manifest. The cluster is at most asked whether that system is its own.
-   *
-   * @throws `core.unsupported` for a system that can't be started here; what keeps the system from starting
-   */
-  rehearse(
-    p: Recorded & {
-      source: SourceRef;
-      decryption: DecryptionSecrets;
-      /** The configured one, which may say where its rehearsals are. */
-      cluster?: Pick<ClusterConfig, 'name' | 'system' | 'connection' | 'policy'> | undefined;
-      scheduled?: boolean | undefined;
-    },
-    c: RunContext,
-  ): Promise<Rehearsal>;
-  /**
-   * A plan for `restore` of a backup that the platform keeps, into a new place that stays until it is removed. It may cost
-   * money, so it is done by hand only.
-   *
-   * @param p.ref left out: the backup that a rehearsal is about as a rule
-   * @throws `core.unsupported` where the platform restores only over what is there
-   */
-  planHostedRehearsal(
-    p: { cluster: ResolvedCluster; ref?: HostedRef | undefined },
-    c: RunContext,
-  ): Promise<HostedRestorePlan & { rehearsedIn: string }>;
-  /** Removes a place that a rehearsal made. */
-  removeRehearsal(
-    p: Recorded & { cluster: ResolvedCluster; place: string },
-    c: RunContext,
-  ): Promise<void>;
+interface RehearseParams extends Recorded {
+  source: SourceRef;
+  decryption: DecryptionSecrets;
+  /** The configured one, which may say where its rehearsals are. */
+  cluster?: Pick<ClusterConfig, 'name' | 'system' | 'connection' | 'policy'> | undefined;
+  scheduled?: boolean | undefined;
 }
 
-export function createRehearsal({ options, record, beside }: Place): RehearsalOperations {
+/** A backup restored into a system of its own, to see that it can be. */
+export function createRehearsal({ options, record, onCluster, asActivity, threaded }: Runtime) {
   async function run(
     stored: StoredSource,
     source: SourceRef,
@@ -136,7 +107,7 @@ export function createRehearsal({ options, record, beside }: Place): RehearsalOp
         } as const;
         // Nothing of this machine's environment says where it leads.
         await withParts(cluster, { ...options, env: system.env ?? {} }, log, async (parts) => {
-          const all = beside({ ...parts, decryption });
+          const all = threaded({ ...parts, decryption });
           const backup = reader.contents();
           const open = new Map<string, PlannedChange>();
           const done = new Set<string>();
@@ -168,7 +139,7 @@ export function createRehearsal({ options, record, beside }: Place): RehearsalOp
           );
           if (left.length > 0) {
             const named = left.map(({ id, reason }) => (reason ? `${id} (${reason})` : id));
-            notes.push(`Not rehearsed: ${some(named)}.`);
+            notes.push(`Not rehearsed: ${someText(named)}.`);
           }
           if (Object.keys(restored).length === 0) throw nothingRestored(stored, notes);
         });
@@ -184,7 +155,14 @@ export function createRehearsal({ options, record, beside }: Place): RehearsalOp
   }
 
   return {
-    async rehearse({ activityId, source, decryption, cluster: config, scheduled }, context) {
+    /**
+     * Starts an empty system, restores the backup into it, compares all that both hold, and throws the system away. What
+     * was found stands in the backup's manifest. The cluster is at most asked whether that system is its own.
+     *
+     * @throws `core.unsupported` for a system that can't be started here; what keeps the system from starting
+     */
+    async rehearse(params: RehearseParams, context: RunContext) {
+      const { activityId, source, decryption, cluster: config, scheduled } = params;
       const stored = await openSource(source, context.log);
       const { backup } = stored;
       const definition = backup && systemById(backup.manifest.system.kind);
@@ -215,8 +193,7 @@ export function createRehearsal({ options, record, beside }: Place): RehearsalOp
       const subject = stored.name;
       const { cluster } = backup.manifest;
       return record(
-        { kind: 'rehearse', id: activityId, cluster, subject, ...(scheduled ? { scheduled } : {}) },
-        undefined,
+        { kind: 'rehearse', id: activityId, cluster, subject, scheduled },
         context,
         async (c) => {
           const drill = await rehearsed(c);
@@ -233,28 +210,31 @@ export function createRehearsal({ options, record, beside }: Place): RehearsalOp
       );
     },
 
-    planHostedRehearsal: ({ cluster, ref: wanted }, context) =>
-      withParts(cluster, options, context.log, async (parts) => {
-        const rehearsal = await parts.adapter.hosted?.().rehearsal?.(wanted, context);
-        if (rehearsal === undefined) throw unsupported(parts.definition);
-        const { ref, place, answers } = rehearsal;
-        const choices = { answers };
-        const plan = await planHostedRestore(parts, { ref, choices, safetyBackup: false }, context);
-        return { ...plan, rehearsedIn: place };
-      }),
+    /**
+     * A plan for `restore` of a backup that the platform keeps, into a new place that stays until it is removed. It may cost
+     * money, so it is done by hand only.
+     *
+     * @param p.ref left out: the backup that a rehearsal is about as a rule
+     * @throws `core.unsupported` where the platform restores only over what is there
+     */
+    planHostedRehearsal: onCluster(async (parts, p: { ref?: HostedRef | undefined }, context) => {
+      const rehearsal = await parts.adapter.hosted?.().rehearsal?.(p.ref, context);
+      if (rehearsal === undefined) throw unsupported(parts.definition);
+      const { ref, place, answers } = rehearsal;
+      const choices = { answers };
+      const plan = await planHostedRestore(parts, { ref, choices, safetyBackup: false }, context);
+      return { ...plan, rehearsedIn: place };
+    }),
 
-    removeRehearsal: ({ activityId, cluster, place }, context) =>
-      record(
-        { kind: 'delete', id: activityId, cluster: cluster.connected.name, subject: place },
-        cluster,
-        context,
-        (c) =>
-          withParts(cluster, options, c.log, async (parts) => {
-            const hosted = parts.adapter.hosted?.();
-            if (hosted?.removeRehearsal === undefined) throw unsupported(parts.definition);
-            await hosted.removeRehearsal(place, c);
-          }),
-      ),
+    /** Removes a place that a rehearsal made. */
+    removeRehearsal: asActivity(
+      async (parts, { place }: { place: string }, c) => {
+        const hosted = parts.adapter.hosted?.();
+        if (hosted?.removeRehearsal === undefined) throw unsupported(parts.definition);
+        await hosted.removeRehearsal(place, c);
+      },
+      ({ place }) => ({ kind: 'delete', subject: place }),
+    ),
   };
 }
 
@@ -265,9 +245,7 @@ function stopwatch(): () => number {
 }
 
 /** Where the configuration wants it; its own connection holds no secret there. */
-function placeOf(
-  config: Parameters<RehearsalOperations['rehearse']>[0]['cluster'],
-): ScratchPlace | undefined {
+function placeOf(config: RehearseParams['cluster']): ScratchPlace | undefined {
   const host = config?.policy?.drill?.host;
   if (config === undefined || host === undefined) return undefined;
   const { name, system, connection } = config;
@@ -374,14 +352,9 @@ function isOf(path: string, ids: ReadonlySet<string>): boolean {
   return ids.has(path);
 }
 
-function some(list: readonly string[]): string {
-  const more = list.length > NAMED ? ` and ${list.length - NAMED} more` : '';
-  return list.slice(0, NAMED).join(', ') + more;
-}
-
 function different(paths: readonly string[]) {
   return coreErrors.checkAfterRestore({
-    message: `The restored data differs from the backup: ${some(paths)}.`,
+    message: `The restored data differs from the backup: ${someText(paths)}.`,
   });
 }
 

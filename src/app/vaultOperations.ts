@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import { systemById } from '../systems/registry';
 import { adoptFile } from '../core/operations/adopt';
 import type { AdoptOptions } from '../core/operations/adopt';
-import type { Backup } from '../core/model';
 import type { StoredSource } from '../core/operations/source';
-import type { RunContext } from '../core/ports';
+import { holding } from '../core/operations/whereWritable';
 import { clusterOfFolder } from '../core/paths';
+import type { RunContext } from '../core/ports';
 import { formatOfFile } from '../systems/formats';
+import { systemById } from '../systems/registry';
 import { vaultError, vaultErrors } from '../vault/errors';
 import { openFolderVault } from '../vault/folderVault';
 import { isPlainName, MANIFEST } from '../vault/names';
@@ -14,8 +14,10 @@ import { rm } from '../vault/patient';
 import { exists } from '../vault/writer';
 import { copyOut, copyWhole } from './copyOut';
 import { encryptor, fileSource, formatOf, openSource } from './parts';
-import type { Place, Recorded } from './place';
+import type { Runtime, Recorded } from './runtime';
 import { isLoose, vaultOptions } from './vaultOptions';
+
+type InVault = Recorded & { vault: string };
 
 /** A cluster that has its backups in a vault. */
 interface Owner {
@@ -24,32 +26,11 @@ interface Owner {
 }
 
 /** What is done to the files of a vault, whatever they hold. */
-export interface VaultOperations {
-  /** Adopts what was dropped into a vault by hand, and cleans up after crashed writers. */
-  tidyVault(
-    p: { vault: string; clusters: Owner[] },
-    c: RunContext,
-  ): Promise<{ adopted: string[]; removed: string[] }>;
-  /**
-   * Copies a file from elsewhere into the vault, and reads it: it is a backup of that cluster then, a damaged one too.
-   *
-   * @throws `vault.exists`, `vault.locked`
-   */
-  takeFile(
-    p: Recorded & { vault: string; cluster: Owner; path: string },
-    c: RunContext,
-  ): Promise<Backup>;
-  /** Copies a backup's file out of the vault, as it is stored. */
-  exportBackup(
-    p: Recorded & { vault: string; id: string; to: string },
-    c: RunContext,
-  ): Promise<void>;
-}
-
-/** These operations, at a place. */
-export function createVaultOperations({ record }: Place): VaultOperations {
+export function createVaultOperations({ record }: Runtime) {
   return {
-    async tidyVault({ vault: folder, clusters }, context) {
+    /** Adopts what was dropped into a vault by hand, and cleans up after crashed writers. */
+    async tidyVault(params: { vault: string; clusters: Owner[] }, context: RunContext) {
+      const { vault: folder, clusters } = params;
       const vault = openFolderVault(vaultOptions(folder, context.log));
       const removed = await vault.recover();
       const adopted: string[] = [];
@@ -67,7 +48,6 @@ export function createVaultOperations({ record }: Place): VaultOperations {
         const adoption = { ...(await adoptionOf(source, owner)), former: stray.former };
         const { manifest } = await record(
           { kind: 'adopt', cluster: owner.name, subject: source.name },
-          undefined,
           context,
           (c) => adoptFile(source, stray.path, vault, adoption, c),
           (backup) => backup.manifest.id,
@@ -78,7 +58,13 @@ export function createVaultOperations({ record }: Place): VaultOperations {
       return { adopted, removed };
     },
 
-    async takeFile({ activityId, vault: folder, cluster, path }, context) {
+    /**
+     * Copies a file from elsewhere into the vault, and reads it: it is a backup of that cluster then, a damaged one too.
+     *
+     * @throws `vault.exists`, `vault.locked`
+     */
+    async takeFile(params: InVault & { cluster: Owner; path: string }, context: RunContext) {
+      const { activityId, vault: folder, cluster, path } = params;
       const { name } = cluster;
       const vault = openFolderVault(vaultOptions(folder, context.log));
       const source = await fileSource(path);
@@ -87,60 +73,39 @@ export function createVaultOperations({ record }: Place): VaultOperations {
         throw vaultErrors.badRequest({ message, next: 'Rename the file first.' });
       }
       const target = join(vault.location, name, source.name);
-      return record(
-        { kind: 'adopt', id: activityId, cluster: name, subject: source.name },
-        undefined,
-        context,
-        async (c) => {
-          // Without the lock, what is half copied would be cleared away as a crash's.
-          const lock = await vault.lock(name, 'adopt');
-          const held = { ...c, signal: AbortSignal.any([c.signal, lock.signal]) };
-          try {
-            if (await exists(target)) {
-              const message = `The vault of "${name}" already has a file ${source.name}.`;
-              const next = 'If this is a different backup, rename the file first.';
-              throw vaultErrors.exists({ message, next });
-            }
-            await copyWhole(source, target, held);
-            const taken = await fileSource(target);
-            return await adoptFile(
-              taken,
-              target,
-              vault,
-              await adoptionOf(taken, cluster),
-              held,
-            ).catch(async (error: unknown) => {
-              if (!(await exists(target + MANIFEST))) await rm(target, { force: true });
-              throw error;
-            });
-          } catch (error) {
-            throw vaultError(error, `Copying ${path} into the vault`, target, 'write');
-          } finally {
-            await lock.release();
+      const adopt = async (c: RunContext) => {
+        try {
+          if (await exists(target)) {
+            const message = `The vault of "${name}" already has a file ${source.name}.`;
+            const next = 'If this is a different backup, rename the file first.';
+            throw vaultErrors.exists({ message, next });
           }
-        },
-        ({ manifest }) => manifest.id,
-      );
+          await copyWhole(source, target, c);
+          const taken = await fileSource(target);
+          const adopting = adoptFile(taken, target, vault, await adoptionOf(taken, cluster), c);
+          return await adopting.catch(async (error: unknown) => {
+            if (!(await exists(target + MANIFEST))) await rm(target, { force: true });
+            throw error;
+          });
+        } catch (error) {
+          throw vaultError(error, `Copying ${path} into the vault`, target, 'write');
+        }
+      };
+      // Without the lock, what is half copied would be cleared away as a crash's.
+      const run = async (c: RunContext) => holding(await vault.lock(name, 'adopt'), c, adopt);
+      const about = { kind: 'adopt', id: activityId, cluster: name, subject: source.name } as const;
+      return record(about, context, run, ({ manifest }) => manifest.id);
     },
 
-    async exportBackup({ activityId, vault: folder, id, to }, context) {
+    /** Copies a backup's file out of the vault, as it is stored. */
+    async exportBackup(params: InVault & { id: string; to: string }, context: RunContext) {
+      const { activityId, vault: folder, id, to } = params;
       const stored = await openSource({ kind: 'backup', vault: folder, id }, context.log);
       const { backup } = stored;
       if (backup === undefined) return;
-      await record(
-        {
-          kind: 'export',
-          id: activityId,
-          cluster: backup.manifest.cluster,
-          subject: backup.manifest.file,
-        },
-        undefined,
-        context,
-        async (c) => {
-          await copyOut({ ...stored, backup }, to, c);
-        },
-        () => id,
-      );
+      const { cluster, file: subject } = backup.manifest;
+      const run = (c: RunContext) => copyOut({ ...stored, backup }, to, c);
+      await record({ kind: 'export', id: activityId, cluster, subject }, context, run, () => id);
     },
   };
 }

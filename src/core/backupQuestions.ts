@@ -1,15 +1,7 @@
+import { defined } from './defined';
+import type { BackupChoices } from './model';
 import type { PlanLine, PlanQuestion } from './plan';
 import type { BackupModeInfo, BackupPlan, Capabilities } from './ports';
-
-/** What can be chosen of any backup, by the keys that `--answer` takes as well. */
-export interface BackupChoices {
-  mode: string;
-  /** Ids; the usual ones when left out. */
-  parts?: readonly string[] | undefined;
-  /** Which server takes it, or what it is taken of. */
-  on?: string | undefined;
-  label?: string | undefined;
-}
 
 /** Whether a backup in a mode, the usual one when left out, is planned before it starts. */
 export function announces(
@@ -43,42 +35,30 @@ export function backupQuestions(
   { modes, fixed }: { modes: readonly BackupModeInfo[]; fixed: { parts: boolean; on: boolean } },
 ): PlanQuestion[] {
   const { parts = [], takenOn } = capabilities;
+  const { mode = modes[0]?.id ?? '', label = '', on = plan.on, scope } = chosen;
+  const { candidates = [] } = plan;
   const questions: PlanQuestion[] = [];
   if (modes.length > 1) {
-    const options = modes.map(({ id, title, description }) => ({
-      value: id,
-      label: title,
-      detail: description,
-    }));
-    questions.push({ answer: 'mode', title: 'Mode', value: chosen.mode, options });
+    questions.push({ answer: 'mode', title: 'Mode', value: mode, options: modes.map(optionOf) });
   }
   if (parts.length > 1 && !fixed.parts) {
     const usual = parts.filter(({ byDefault }) => byDefault).map(({ id }) => id);
-    const options = parts.map(({ id, title, description }) => ({
-      value: id,
-      label: title,
-      detail: description,
-    }));
-    const value = (chosen.parts ?? usual).join();
+    const value = (scope?.parts ?? usual).join();
+    const options = parts.map(optionOf);
     questions.push({ answer: 'parts', title: 'Parts', value, options, many: true });
   }
-  const { candidates = [], on } = plan;
-  if (takenOn !== undefined && !fixed.on && candidates.length > 1) {
-    if (canPlace(capabilities, chosen.mode)) {
-      const options = candidates.map(({ name, description }) => ({
-        value: name,
-        label: name,
-        detail: description,
-      }));
-      const value = chosen.on ?? on;
-      const given = value === undefined ? {} : { value };
-      questions.push({ answer: 'on', title: takenOn.title, ...given, options });
-    }
+  if (takenOn !== undefined && !fixed.on && candidates.length > 1 && canPlace(capabilities, mode)) {
+    const options = candidates.map((one) => optionOf({ ...one, id: one.name, title: one.name }));
+    questions.push({ answer: 'on', title: takenOn.title, ...defined({ value: on }), options });
   }
-  if (modes.find(({ id }) => id === chosen.mode)?.unlabelled !== true) {
-    questions.push({ answer: 'label', title: 'Label', value: chosen.label ?? '' });
+  if (modes.find(({ id }) => id === mode)?.unlabelled !== true) {
+    questions.push({ answer: 'label', title: 'Label', value: label });
   }
   return questions;
+}
+
+function optionOf({ id, title, description }: Record<'id' | 'title' | 'description', string>) {
+  return { value: id, label: title, detail: description };
 }
 
 /** The choices with one answer changed; parts that are the usual ones are none. */
@@ -91,7 +71,8 @@ export function withBackupAnswer(
   if (answer !== 'parts') return { ...chosen, [answer]: value === '' ? undefined : value };
   const ids = value.split(',').filter((id) => id !== '');
   const isUsual = parts.every(({ id, byDefault }) => byDefault === ids.includes(id));
-  return { ...chosen, parts: isUsual ? undefined : ids };
+  const scope = defined({ ...chosen.scope, parts: isUsual ? undefined : ids });
+  return { ...chosen, scope: Object.keys(scope).length === 0 ? undefined : scope };
 }
 
 export interface OpenQuestion {

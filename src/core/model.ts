@@ -1,3 +1,4 @@
+import { someText } from '../text/figures';
 import type { Manifest } from './manifest';
 
 /** 3 to 25 characters of `A-Za-z0-9_.-`, not starting with `..`. */
@@ -19,16 +20,12 @@ export interface Backup {
 
 /** What an incomplete backup lacks, in a sentence; long lists are cut. */
 export function lacksText(incomplete: readonly string[]): string {
-  const named = incomplete.slice(0, 5);
-  const more = incomplete.length - named.length;
-  return `Missing: ${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}.`;
+  return `Missing: ${someText(incomplete)}.`;
 }
 
 /** What a consistent backup has read while something may have written to it, in a sentence; long lists are cut. */
 export function readLiveText(ids: readonly string[]): string {
-  const named = ids.slice(0, 5);
-  const more = ids.length - named.length;
-  return `Read while containers were running, so files may not match each other: ${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}.`;
+  return `Read while containers were running, so files may not match each other: ${someText(ids)}.`;
 }
 
 /** One server of a cluster, as the cluster itself reports it. */
@@ -78,6 +75,19 @@ export interface BackupScope {
   parts?: string[] | undefined;
   /** Only these objects and what they need; all when left out. */
   only?: ItemSelector[] | undefined;
+}
+
+/** What is chosen for a backup. It keeps this form from the question to the adapter and the manifest. */
+export interface BackupChoices {
+  /** Default: the first mode of the cluster type. */
+  mode?: string | undefined;
+  label?: string | undefined;
+  /** Default: the usual parts, complete. */
+  scope?: BackupScope | undefined;
+  /** The server or environment, where that can be chosen (`Capabilities.takenOn`). Default: the adapter picks. */
+  on?: string | undefined;
+  /** To the questions of the backup's plan (`PlanLine.questions`). */
+  answers?: Readonly<Record<string, string>> | undefined;
 }
 
 /** What to do with an object that is there already and differs. */

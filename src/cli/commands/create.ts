@@ -1,28 +1,27 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { defined } from '../../core/defined';
 import { announces, canPlace } from '../../core/backupQuestions';
-import { coreErrors, toErrorInfo } from '../../core/errors';
-import { labelProblem } from '../../core/model';
-import type { BackupScope, ItemSelector } from '../../core/model';
-import { blockedBackup } from '../../core/operations/backup';
-import type { BackupModeInfo, BackupPlan, SystemDefinition } from '../../core/ports';
+import { defined } from '../../core/defined';
+import { toErrorInfo } from '../../core/errors';
+import type { BackupScope, ItemSelector, BackupChoices } from '../../core/model';
+import { blockedBackup, checkLabel } from '../../core/operations/backup';
 import { whyNotCopied } from '../../core/policy/hosted';
+import type { BackupModeInfo, BackupPlan, SystemDefinition } from '../../core/ports';
 import { destructiveLines } from '../../core/restoreChoices';
 import { listText } from '../../text/figures';
 import { answerPlan } from '../answerPlan';
 import { backupPlanSheet, planNotices } from '../../sheets/planLines';
+import { tellBackup } from '../backupText';
 import { pairs, refuseUnaskedAnswers, selectors, texts } from '../choiceOptions';
 import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { clusterNamed, invalid } from '../configuration';
 import { containerVault } from '../containerVault';
-import { confirmByTyping, needConfirmation } from '../prompt';
 import { tellHosted } from '../hostedText';
 import { cancelled, copyNewBackups } from '../newBackups';
 import type { NewBackup } from '../newBackups';
+import { confirmByTyping, needConfirmation } from '../prompt';
 import { resolved } from '../secrets';
-import { tellBackup } from '../backupText';
 
 interface Options {
   label?: string;
@@ -131,12 +130,7 @@ async function create(cli: Cli, name: string, options: Options): Promise<NewBack
   const config = clusterNamed(await cli.configuration(), name);
   const system = (await cli.services.systems()).find(({ id }) => id === config.system);
   // Before anybody is asked for a secret.
-  const problem = labelProblem(label ?? '', system);
-  if (problem !== undefined) {
-    throw coreErrors.badLabel({
-      message: `The label "${label ?? ''}" can't be used: ${problem}`,
-    });
-  }
+  checkLabel(label, system);
   const modes = system?.capabilities.modes ?? [];
   const chosen = mode === undefined ? modes[0] : modes.find(({ id }) => id === mode);
   const scope = scopeOf(system, options);
@@ -153,15 +147,15 @@ async function create(cli: Cli, name: string, options: Options): Promise<NewBack
     options.newPassphrase === true ||
     (encryption.kind === 'passphrase' && [...cli.answers.values()].includes(encryption.passphrase));
   const operations = await cli.operations();
-  let what = defined({ mode, scope, on, answers });
+  const choices: BackupChoices = defined({ mode, scope, on, answers });
   if (dryRun || isPlanned) {
-    let plan = await operations.planBackup({ cluster, ...what }, context);
+    let plan = await operations.planBackup({ cluster, ...choices }, context);
     refuseUnaskedAnswers('backup', { answers: answers ?? {} }, plan.items);
     if (!dryRun && !yes) {
       const answered = await answerPlan(cli, plan, answers ?? {}, (all) =>
-        operations.planBackup({ cluster, ...what, answers: all }, context),
+        operations.planBackup({ cluster, ...choices, answers: all }, context),
       );
-      if (answered.plan !== plan) what = { ...what, answers: answered.answers };
+      if (answered.plan !== plan) choices.answers = answered.answers;
       ({ plan } = answered);
     }
     announce(cli, name, plan, dryRun);
@@ -169,7 +163,7 @@ async function create(cli: Cli, name: string, options: Options): Promise<NewBack
     await confirmLoss(cli, name, plan, yes);
   }
   const { backup, hosted } = await operations.backup(
-    { cluster, label, newVault, knownPassphrase, origin: { kind: 'manual' }, ...what },
+    { cluster, label, newVault, knownPassphrase, origin: { kind: 'manual' }, ...choices },
     context,
   );
   if (backup === undefined) {

@@ -3,23 +3,25 @@ import { defined } from '../defined';
 import { coreErrors, throwIfCancelled } from '../errors';
 import type { ErrorOccurrence } from '../errors';
 import { labelProblem } from '../model';
-import type { Backup, BackupScope, Manifest } from '../model';
-import type { BackupPlan, BackupSource, RunContext, SystemDefinition } from '../ports';
+import type { Backup, BackupScope, Manifest, HostedBackup, BackupChoices } from '../model';
+import { isHostedMode } from '../policy/hosted';
+import type {
+  BackupPlan,
+  BackupSource,
+  RunContext,
+  SystemDefinition,
+  BackupRequest,
+} from '../ports';
 import { maskSharePasswords } from '../redact';
 import { VERSION } from '../version';
 import type { ClusterParts } from './context';
+import { hostedOf } from './context';
 import { newestOpens } from './newestOpens';
-import { clearKilled, finishInterrupted } from './resume';
+import { clearKilled, finishInterrupted, lockedFor } from './resume';
+import { holding } from './whereWritable';
 import { writePlain, writeSealed } from './writeContent';
 
-export interface BackupOptions {
-  mode?: string | undefined;
-  label?: string | undefined;
-  scope?: BackupScope | undefined;
-  /** Which server takes it, where that can be chosen. */
-  on?: string | undefined;
-  /** To what the backup's plan asks. */
-  answers?: Readonly<Record<string, string>> | undefined;
+export interface BackupOptions extends BackupChoices {
   /** A person has just entered the passphrase, or says that it is new: it need not open an earlier backup. */
   knownPassphrase?: boolean | undefined;
   /** Left out: made by hand. */
@@ -38,16 +40,12 @@ export async function backUp(
   context: RunContext,
 ): Promise<Backup> {
   checkRequest(parts, options);
-  const lock = await parts.vault.lock(parts.name, 'backup');
-  const signal = AbortSignal.any([context.signal, lock.signal]);
-  try {
-    await clearKilled(parts, context);
-    await finishInterrupted(parts, { ...context, signal });
+  return holding(await parts.vault.lock(parts.name, 'backup'), context, async (c) => {
+    await clearKilled(parts, c);
+    await finishInterrupted(parts, c);
     if (options.knownPassphrase !== true) await newestOpens(parts);
-    return await backUpLocked(parts, options, { ...context, signal });
-  } finally {
-    await lock.release();
-  }
+    return backUpLocked(parts, options, c);
+  });
 }
 
 /** As `backUp`, for a caller that already holds the cluster's lock. */
@@ -56,21 +54,13 @@ export async function backUpLocked(
   options: BackupOptions,
   context: RunContext,
 ): Promise<Backup> {
-  const mode = checkRequest(parts, options);
-  const { scope, on } = options;
-  const { encryption, definition } = parts;
-  if (definition.capabilities.modes.some(({ id, hosted }) => id === mode && hosted === true)) {
-    throw coreErrors.unsupported({
-      message: `A backup of ${definition.title} in mode "${mode}" is stored on the platform, not in the vault.`,
-    });
-  }
-  const { answers } = options;
-  const ask = () => parts.adapter.backup?.({ mode, scope, on, encryption, answers }, context);
-  return keepFrom(parts, { ...options, mode }, ask, context);
+  const request = checkRequest(parts, options, 'in the vault');
+  const ask = () => parts.adapter.backup?.(request, context);
+  return keepFrom(parts, { ...options, mode: request.mode }, ask, context);
 }
 
 /** Keeps what `ask` gives in the vault; the caller holds the cluster's lock. */
-export async function keepFrom(
+async function keepFrom(
   parts: ClusterParts,
   options: BackupOptions,
   ask: () => Promise<BackupSource> | undefined,
@@ -166,19 +156,20 @@ function scopeTaken(
 }
 
 /**
- * Refuses what can't be asked of the system, and gives the mode.
+ * Refuses what can't be asked of the system, and returns the request for its adapter.
  *
+ * @param stored where the mode has to store its backups
  * @throws `core.badLabel`, `core.unsupported`
  */
-export function checkRequest(parts: ClusterParts, options: Omit<BackupOptions, 'origin'>): string {
-  const problem = labelProblem(options.label ?? '', parts.definition);
-  if (problem !== undefined) {
-    throw coreErrors.badLabel({
-      message: `The label "${options.label ?? ''}" can't be used: ${problem}`,
-    });
-  }
+export function checkRequest(
+  parts: ClusterParts,
+  choices: BackupChoices,
+  stored?: 'in the vault' | 'on the platform',
+): BackupRequest {
+  const { label, scope, on, answers } = choices;
+  checkLabel(label, parts.definition);
   const { modes } = parts.definition.capabilities;
-  const mode = options.mode ?? modes[0]?.id;
+  const mode = choices.mode ?? modes[0]?.id;
   if (mode === undefined || !modes.some((m) => m.id === mode)) {
     const known = modes.map((m) => m.id).join(', ');
     throw coreErrors.unsupported({
@@ -186,9 +177,21 @@ export function checkRequest(parts: ClusterParts, options: Omit<BackupOptions, '
       next: `Use one of: ${known}.`,
     });
   }
-  checkScope(parts, options.scope);
-  refusePlain(parts, options.scope);
-  return mode;
+  checkScope(parts, scope);
+  refusePlain(parts, scope);
+  const where = isHostedMode(parts, mode) ? 'on the platform' : 'in the vault';
+  if (stored !== undefined && stored !== where) {
+    const message = `A backup of ${parts.definition.title} in mode "${mode}" is stored ${where}, not ${stored}.`;
+    throw coreErrors.unsupported({ message });
+  }
+  return { mode, ...defined({ label }), scope, on, encryption: parts.encryption, answers };
+}
+
+/** @throws `core.badLabel` */
+export function checkLabel(label = '', system?: SystemDefinition): void {
+  const problem = labelProblem(label, system);
+  if (problem === undefined) return;
+  throw coreErrors.badLabel({ message: `The label "${label}" can't be used: ${problem}` });
 }
 
 /** Refuses parts that may only be stored encrypted. @throws `core.needsEncryption` */
@@ -221,15 +224,12 @@ function checkScope({ definition }: ClusterParts, scope: BackupScope | undefined
 /** What a backup would do, before it is done: shown and confirmed where something stops meanwhile. */
 export async function planBackup(
   parts: ClusterParts,
-  options: Omit<BackupOptions, 'label' | 'origin'>,
+  options: BackupChoices,
   context: RunContext,
 ): Promise<BackupPlan> {
-  const mode = checkRequest(parts, options);
-  const { adapter, encryption } = parts;
+  const request = checkRequest(parts, options);
   context.progress({ phase: 'Asking the cluster' });
-  const { scope, on, answers } = options;
-  const request = { mode, scope, on, encryption, answers };
-  return (await adapter.planBackup?.(request, context)) ?? { items: [] };
+  return (await parts.adapter.planBackup?.(request, context)) ?? { items: [] };
 }
 
 /** What stops a backup, for the error of whoever asked for it; undefined where nothing does. */
@@ -245,4 +245,40 @@ export function blockedBackup(
     message: `Cluster "${cluster}" can't be backed up now: ${titles.join('; ')}.`,
     ...defined({ next }),
   };
+}
+
+/**
+ * Has the platform make a backup that stays there, and follows it to its end.
+ *
+ * @throws `vault.locked` while something else is done to the cluster; what the platform says where it fails
+ */
+export async function createHosted(
+  parts: ClusterParts,
+  options: BackupChoices,
+  context: RunContext,
+): Promise<HostedBackup> {
+  const { mode = hostedMode(parts) } = options;
+  const request = checkRequest(parts, { ...options, mode }, 'on the platform');
+  return lockedFor(parts, 'backup', context, (c) => hostedOf(parts).create(request, c));
+}
+
+/**
+ * Copies a backup that lies on the platform's side into the vault, checked like any other.
+ *
+ * @throws what the platform says, `snapshot.*` where what arrives is damaged
+ */
+export async function fetchHosted(
+  parts: ClusterParts,
+  { id, ...options }: Pick<BackupOptions, 'label' | 'origin'> & { id: string },
+  context: RunContext,
+): Promise<Backup> {
+  const hosted = hostedOf(parts, 'fetch');
+  return lockedFor(parts, 'backup', context, (c) =>
+    keepFrom(parts, { ...options, mode: hostedMode(parts) }, () => hosted.fetch(id, c), c),
+  );
+}
+
+/** The first mode whose backups stay on the platform. */
+export function hostedMode({ definition }: ClusterParts): string | undefined {
+  return definition.capabilities.modes.find(({ hosted }) => hosted === true)?.id;
 }

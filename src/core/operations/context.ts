@@ -6,7 +6,9 @@ import type {
   SnapshotFormat,
   SystemDefinition,
   Vault,
+  HostedBackups,
 } from '../ports';
+import { coreErrors } from '../errors';
 
 /** What an operation on one cluster works with; the callers put it together. */
 export interface ClusterParts {
@@ -18,4 +20,16 @@ export interface ClusterParts {
   encryptor: Encryptor;
   encryption: EncryptionRequest;
   decryption: DecryptionSecrets;
+}
+
+/** The backups on the cluster's platform. @throws `core.unsupported` if it has none, or lacks what is needed */
+export function hostedOf<K extends keyof HostedBackups = 'list'>(
+  { adapter, definition }: ClusterParts,
+  needed?: K,
+) {
+  const hosted = adapter.hosted?.();
+  if (hosted?.[needed ?? 'list'] !== undefined)
+    return hosted as HostedBackups & Required<Pick<HostedBackups, K>>;
+  const message = `${definition.title} does not support this for its own backups.`;
+  throw coreErrors.unsupported({ message });
 }

@@ -1,9 +1,9 @@
-import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { CopyTarget } from '../config/policy';
+import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { Progress, ProgressUpdate, RunContext } from '../ports';
 import { updateLocation } from './copyLocation';
-import { isUnwritable } from './whereWritable';
 import type { CopyReport, CopyParts } from './copyLocation';
+import { isUnwritable, holding } from './whereWritable';
 
 /**
  * Brings the copies of a cluster's backups up to date: what lies in the vault and not at the place is copied there, the
@@ -81,11 +81,9 @@ async function withLock(
     if (!isUnwritable(error)) throw error;
   });
   if (lock === undefined) return work(context);
-  try {
-    await work({ ...context, signal: AbortSignal.any([context.signal, lock.signal]) });
-  } catch (error) {
-    throw lock.signal.aborted ? lock.signal.reason : error;
-  } finally {
-    await lock.release();
-  }
+  await holding(lock, context, (c) =>
+    work(c).catch((error: unknown) => {
+      throw lock.signal.aborted ? lock.signal.reason : error;
+    }),
+  );
 }

@@ -1,14 +1,14 @@
-import { defined } from '../defined';
+import type { CopyTarget, VaultRetention } from '../config/policy';
 import { copyFolders, copyName } from '../copyNames';
+import { defined } from '../defined';
 import { throwIfCancelled, toErrorInfo } from '../errors';
+import type { ErrorInfo } from '../errors';
 import type { Backup, Manifest } from '../model';
 import { policyBackup } from '../policy/policyBackup';
-import { decide } from '../retention/decide';
 import type { CopyStore, RunContext, Vault } from '../ports';
-import type { CopyTarget, VaultRetention } from '../config/policy';
+import { decide } from '../retention/decide';
 import { forgetCopy, noteCopy } from './copyNotes';
-import { isUnwritable } from './whereWritable';
-import type { ErrorInfo } from '../errors';
+import { isUnwritable, holding } from './whereWritable';
 
 const MANIFEST = '.manifest.json';
 
@@ -26,12 +26,8 @@ export async function updateLocation(
       // Where nothing can be written, all may be there already.
       if (!isUnwritable(error)) throw error;
     });
-    const signal = AbortSignal.any([context.signal, ...(lock === undefined ? [] : [lock.signal])]);
-    try {
-      await new LocationUpdate({ ...parts, store }, target, report, { ...context, signal }).run();
-    } finally {
-      await lock?.release();
-    }
+    const run = (c: RunContext) => new LocationUpdate({ ...parts, store }, target, report, c).run();
+    await (lock === undefined ? run(context) : holding(lock, context, run));
   } finally {
     store.close();
   }

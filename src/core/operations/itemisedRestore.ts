@@ -1,8 +1,9 @@
 import { Readable } from 'node:stream';
+import { someText } from '../../text/figures';
 import { defined } from '../defined';
 import { coreErrors } from '../errors';
-import type { PlannedChange, RestorePlan } from '../plan';
 import type { ChangeResult, HostedBackup } from '../model';
+import type { PlannedChange, RestorePlan } from '../plan';
 import type { ItemisedAdapter, RunContext, RestoreCheck } from '../ports';
 import type { ClusterParts } from './context';
 import { hasWork, openHead } from './planRestore';
@@ -13,9 +14,6 @@ export interface CheckedStream {
   stream: Readable;
   close: () => void;
 }
-
-/** How many failures a message names before it counts the rest. */
-const NAMED = 5;
 
 /**
  * Carries out a confirmed plan object by object, under the cluster's lock: plans once more, refuses when something
@@ -79,7 +77,7 @@ function refuseOther(plan: RestorePlan, now: readonly PlannedChange[]): void {
   );
   if (other.length === 0) return;
   throw coreErrors.planChanged({
-    message: `Cluster "${plan.cluster}" has changed since the plan was made, which affects ${some(other)}. Nothing was changed.`,
+    message: `Cluster "${plan.cluster}" has changed since the plan was made, which affects ${someText(other)}. Nothing was changed.`,
   });
 }
 
@@ -96,8 +94,8 @@ function refuseIncomplete(
     `The restore of "${plan.cluster}" is not complete: ${done} of ${results.length} done`,
     failed.length === 0
       ? undefined
-      : `failed: ${some(failed.map(({ id, message }) => `${id} (${message ?? 'no reason given'})`))}`,
-    missing.length === 0 ? undefined : `not started: ${some(missing.map(({ id }) => id))}`,
+      : `failed: ${someText(failed.map(({ id, message }) => `${id} (${message ?? 'no reason given'})`))}`,
+    missing.length === 0 ? undefined : `not started: ${someText(missing.map(({ id }) => id))}`,
   ];
   const back =
     safetyBackup === undefined ? '' : ` The previous state is in safety backup ${safetyBackup}.`;
@@ -106,11 +104,6 @@ function refuseIncomplete(
     next: `Fix the problem in the message, then restore again. Completed parts are kept, and only the missing parts are restored.${back}`,
     changes: [...results],
   });
-}
-
-function some(list: readonly string[]): string {
-  const more = list.length - NAMED;
-  return list.slice(0, NAMED).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }
 
 export interface RestoreOptions {

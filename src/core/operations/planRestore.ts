@@ -4,6 +4,7 @@ import { defined } from '../defined';
 import { coreErrors, toErrorInfo } from '../errors';
 import type { Inventory, RestoreChoices } from '../model';
 import type { PlannedChange, RestoreComparison, RestorePlan, RestorePlanItem } from '../plan';
+import { warning, blocker } from '../planLines';
 import { isItemised, restoresFromVault } from '../ports';
 import type { ItemisedPlan, RunContext, SnapshotReport, WholePlan } from '../ports';
 import type { ClusterParts } from './context';
@@ -37,12 +38,7 @@ type Read = Pick<RestorePlan, 'content' | 'fingerprint'> & { damage?: RestorePla
 async function keyItems({ encryptor, encryption }: ClusterParts): Promise<RestorePlanItem[]> {
   if (encryption.kind !== 'openpgp') return [];
   const warnings = (await encryptor.warnings?.({ ...encryption, evenExpired: true })) ?? [];
-  return warnings.map(({ code, message, next }) => ({
-    severity: 'warning',
-    code,
-    title: message,
-    detail: next,
-  }));
+  return warnings.map(({ code, message, next }) => warning(code, message, next));
 }
 
 /**
@@ -66,14 +62,15 @@ export async function planRestore(
   const manifest = source.backup?.manifest;
   const items = damage === undefined ? [] : [damage];
   if (manifest !== undefined && manifest.cluster !== parts.name) {
-    items.push({
-      severity: 'warning',
-      code: 'core.otherCluster',
-      title: `This is a backup of another cluster, "${manifest.cluster}"`,
-      detail: isItemised(adapter, options.choices)
-        ? `Objects from "${manifest.cluster}" will be restored into "${parts.name}".`
-        : `Everything in "${parts.name}" will be replaced with the contents of "${manifest.cluster}".`,
-    });
+    items.push(
+      warning(
+        'core.otherCluster',
+        `This is a backup of another cluster, "${manifest.cluster}"`,
+        isItemised(adapter, options.choices)
+          ? `Objects from "${manifest.cluster}" will be restored into "${parts.name}".`
+          : `Everything in "${parts.name}" will be replaced with the contents of "${manifest.cluster}".`,
+      ),
+    );
   }
   if (options.safetyBackup) items.push(...(await keyItems(parts)));
   const own = await planBySystem(source, parts, content, damage !== undefined, options, context);
@@ -136,12 +133,7 @@ async function noRoom({ vault }: ClusterParts): Promise<RestorePlanItem | undefi
     return undefined;
   } catch (error) {
     if (!isUnwritable(error)) throw error;
-    return {
-      severity: 'warning',
-      code: NO_ROOM,
-      title: "The safety backup can't be made",
-      detail: toErrorInfo(error).message,
-    };
+    return warning(NO_ROOM, "The safety backup can't be made", toErrorInfo(error).message);
   }
 }
 
@@ -165,7 +157,7 @@ async function read(source: StoredSource, parts: ClusterParts, context: RunConte
   return {
     content,
     fingerprint,
-    damage: { severity: 'blocker', code, title, detail: `${message} ${next}` },
+    damage: blocker(code, title, `${message} ${next}`),
   };
 }
 

@@ -1,3 +1,4 @@
+import type { VaultRetention } from '../config/policy';
 import { defined } from '../defined';
 import {
   ClusterBackupError,
@@ -5,17 +6,22 @@ import {
   isCancellation,
   throwIfCancelled,
   toErrorInfo,
+  reworded,
 } from '../errors';
+import type { Manifest } from '../model';
+import { decideHosted } from '../policy/hosted';
 import { policyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../policy/policyBackup';
+import type { RunContext, Vault } from '../ports';
 import { decide } from '../retention/decide';
 import type { RetentionStop } from '../retention/guards';
-import type { VaultRetention } from '../config/policy';
 import { isVerified, isWhole } from '../retention/guards';
-import type { Manifest } from '../model';
-import type { PolicyBackup } from '../policy/policyBackup';
-import type { RunContext, Vault, VaultLock } from '../ports';
+import type { ClusterParts } from './context';
+import { hostedOf } from './context';
+import { planHostedRemove, refuseBlockedRemoval } from './remove';
 import { isAsWritten, isLongUnread, restsOn } from './restsOn';
-import { lockWhereWritable } from './whereWritable';
+import { lockedFor } from './resume';
+import { lockWhereWritable, holding } from './whereWritable';
 
 /** A row of a prune's plan. */
 export interface PruneItem {
@@ -116,15 +122,8 @@ async function look(
   const good = judged.find(
     (one) => one.created <= now.getTime() && isVerified(one) && isWhole(one),
   );
-  const plan = {
-    cluster,
-    at: now.toISOString(),
-    policy,
-    items,
-    frees: bytesOf(items.filter(({ keep }) => !keep)),
-    ...(good !== undefined && { lastGood: new Date(good.created).toISOString() }),
-    ...defined({ stopped }),
-  };
+  const lastGood = good && new Date(good.created).toISOString();
+  const plan = { ...planOf(cluster, now, policy, items), ...defined({ lastGood, stopped }) };
   const going = new Set(items.flatMap(({ id, keep }) => (keep ? [] : [id])));
   return { plan, going, restsOn: restsOn(judged, now.getTime()) };
 }
@@ -153,34 +152,23 @@ export async function prune(
   context: RunContext,
   record: RecordPrune = (c, run) => run(c),
 ): Promise<PruneResult> {
-  const { vault, cluster } = parts;
+  const { vault, cluster, plan } = parts;
   const lock = await lockWhereWritable(vault, cluster, 'prune', context.log);
-  const signal = AbortSignal.any([context.signal, lock.signal]);
-  try {
-    return await record({ ...context, signal }, (c) => pruneLocked(parts, lock, c));
-  } finally {
-    await lock.release();
-  }
-}
-
-async function pruneLocked(
-  parts: PruneParts & { plan?: PrunePlan | undefined },
-  lock: VaultLock,
-  c: RunContext,
-): Promise<PruneResult> {
-  const { vault, plan } = parts;
-  const read: Read = new Map();
-  let now = await lookClosely(parts, c, read);
-  const removed = await removeEach(goingOf(now.plan, plan), c, async ({ id }) => {
-    if (!(await isAsSeen(vault, now.restsOn))) now = await lookClosely(parts, c, read);
-    if (!now.going.has(id)) return false;
-    if (lock.signal.aborted) throw lock.signal.reason;
-    let isGoing = true;
-    await vault.remove(id, undefined, (manifest) => (isGoing = mayGo(manifest)));
-    return isGoing;
-  });
-  const { stopped } = now.plan;
-  return { removed, frees: bytesOf(removed), ...defined({ stopped }) };
+  const run = async (c: RunContext) => {
+    const read: Read = new Map();
+    let now = await lookClosely(parts, c, read);
+    const removed = await removeEach(goingOf(now.plan, plan), c, async ({ id }) => {
+      if (!(await isAsSeen(vault, now.restsOn))) now = await lookClosely(parts, c, read);
+      if (!now.going.has(id)) return false;
+      if (lock.signal.aborted) throw lock.signal.reason;
+      let isGoing = true;
+      await vault.remove(id, undefined, (manifest) => (isGoing = mayGo(manifest)));
+      return isGoing;
+    });
+    const { stopped } = now.plan;
+    return { removed, frees: bytesOf(removed), ...defined({ stopped }) };
+  };
+  return holding(lock, context, (c) => record(c, run));
 }
 
 /** What somebody may have found out or wished since all was decided. */
@@ -199,7 +187,7 @@ export function goingOf(now: PrunePlan, shown: PrunePlan | undefined): PruneItem
  *
  * @param remove gives false where it stays after all
  */
-export async function removeEach(
+async function removeEach(
   going: readonly PruneItem[],
   context: RunContext,
   remove: (item: PruneItem) => Promise<boolean>,
@@ -246,13 +234,66 @@ function endedBy(error: unknown, done: number, of: number): Error {
     const next = 'Prune again when you are ready, to delete the rest.';
     return coreErrors.cancelled({ message: `Cancelled. ${told}`, next, cause: error });
   }
-  const { code, category, message, next } = toErrorInfo(error);
-  return new ClusterBackupError(
-    { code, category, message: `${message} ${told}`, next },
-    { cause: error },
-  );
+  return reworded(error, ({ message }) => ({ message: `${message} ${told}` }));
 }
 
 export function bytesOf(items: readonly PruneItem[]): number {
   return items.reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
+/**
+ * What a policy lets go of on a platform; changes nothing. `decideHosted` says what is judged there at all.
+ */
+export async function planPruneHosted(
+  parts: ClusterParts,
+  policy: VaultRetention,
+  context: RunContext,
+): Promise<PrunePlan> {
+  return (await lookOnPlatform(parts, policy, context)).plan;
+}
+
+async function lookOnPlatform(parts: ClusterParts, policy: VaultRetention, context: RunContext) {
+  context.progress({ phase: 'Checking the backups' });
+  const { backups } = await hostedOf(parts).list(context);
+  throwIfCancelled(context.signal);
+  const now = context.clock.now();
+  const { decisions, stopped } = decideHosted(parts.definition, policy, backups, now);
+  const items = backups.flatMap(({ name, created = '', bytes = 0 }, at): PruneItem[] => {
+    const decision = decisions[at];
+    return decision === undefined ? [] : [{ ...decision, file: name, created, bytes }];
+  });
+  return { backups, plan: { ...planOf(parts.name, now, policy, items), ...defined({ stopped }) } };
+}
+
+function planOf(cluster: string, now: Date, policy: VaultRetention, items: PruneItem[]): PrunePlan {
+  const frees = bytesOf(items.filter(({ keep }) => !keep));
+  return { cluster, at: now.toISOString(), policy, items, frees };
+}
+
+/**
+ * Deletes on the platform's side what a policy lets go of, each as a person would: with the platform's own plan, which
+ * may forbid it.
+ *
+ * @param plan as for `prune`
+ * @throws `vault.locked`, `core.notRemovable`, what the platform says
+ */
+export async function pruneHosted(
+  parts: ClusterParts,
+  { policy, plan }: { policy: VaultRetention; plan?: PrunePlan | undefined },
+  context: RunContext,
+  record: RecordPrune = (c, run) => run(c),
+): Promise<PruneResult> {
+  const prune = async (c: RunContext): Promise<PruneResult> => {
+    const { backups, plan: now } = await lookOnPlatform(parts, policy, c);
+    const groups = new Map(backups.map(({ id, group }) => [id, group]));
+    const { stopped } = now;
+    const removed = await removeEach(goingOf(now, plan), c, async ({ id }) => {
+      const ref = { id, group: groups.get(id) };
+      refuseBlockedRemoval(await planHostedRemove(parts, ref, c));
+      await hostedOf(parts, 'remove').remove(ref, c);
+      return true;
+    });
+    return { removed, frees: bytesOf(removed), ...defined({ stopped }) };
+  };
+  return lockedFor(parts, 'prune', context, (c) => record(c, prune));
 }

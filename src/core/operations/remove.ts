@@ -1,13 +1,15 @@
 import { defined } from '../defined';
 import { coreErrors } from '../errors';
 import type { Backup, HostedBackup, HostedRef } from '../model';
-import type { PlanLine, RemovePlan } from '../plan';
+import type { RemovePlan } from '../plan';
+import { warning } from '../planLines';
 import { policyBackup } from '../policy/policyBackup';
 import type { Log, RunContext, Vault } from '../ports';
 import { beforeDeletion } from '../retention/guards';
 import type { ClusterParts } from './context';
-import { hostedOf, lockedFor, unsupported } from './hosted';
+import { hostedOf } from './context';
 import { refuseOther } from './planGuards';
+import { lockedFor } from './resume';
 import { lockWhereWritable } from './whereWritable';
 
 /** Whether a backup lies in a vault; the platform keeps it otherwise. */
@@ -33,7 +35,7 @@ export function planRemoval(
       return { backup, items: beforeDeletion(id, [...left, policyBackup(backup)], now) };
     }
     const title = `This is the last backup of cluster "${cluster}" in the vault`;
-    const none: PlanLine = { severity: 'warning', code: 'vault.noneLeft', title };
+    const none = warning('vault.noneLeft', title);
     return { backup, items: [none] };
   });
 }
@@ -51,11 +53,7 @@ export async function removeStored(
   discard?: (path: string) => Promise<void>,
 ): Promise<void> {
   const lock = await lockWhereWritable(vault, cluster, 'delete', log);
-  try {
-    await vault.remove(id, discard);
-  } finally {
-    await lock.release();
-  }
+  await vault.remove(id, discard).finally(() => lock.release());
 }
 
 /** What has to be known before a backup on the platform is deleted. */
@@ -64,9 +62,7 @@ export async function planHostedRemove(
   ref: HostedRef,
   context: RunContext,
 ): Promise<RemovePlan<HostedBackup>> {
-  const plan = await hostedOf(parts).planRemove?.(ref, context);
-  if (plan === undefined) throw unsupported(parts);
-  return plan;
+  return hostedOf(parts, 'planRemove').planRemove(ref, context);
 }
 
 /**
@@ -87,9 +83,7 @@ export async function removeHosted(
     const now = await planHostedRemove(parts, { id, group }, c);
     refuseOther({ cluster: parts.name, items: plan.items }, now.items);
     refuseBlockedRemoval(now);
-    const hosted = hostedOf(parts);
-    if (hosted.remove === undefined) throw unsupported(parts);
-    await hosted.remove({ id, group }, c);
+    await hostedOf(parts, 'remove').remove({ id, group }, c);
   });
 }
 

@@ -1,22 +1,22 @@
 import { Readable } from 'node:stream';
 import { defined } from '../defined';
-import { ClusterBackupError, coreErrors, throwIfCancelled, toErrorInfo } from '../errors';
+import { ClusterBackupError, coreErrors, throwIfCancelled, toErrorInfo, reworded } from '../errors';
 import { lacksText } from '../model';
 import type { Backup, BackupScope } from '../model';
 import type { RestorePlan } from '../plan';
 import { isItemised, restoresFromVault } from '../ports';
-import type { RunContext, Vault, WholeRequest } from '../ports';
+import type { RunContext, Vault, WholeRequest, Progress } from '../ports';
 import { backUpLocked } from './backup';
 import type { ClusterParts } from './context';
 import { restoreItems } from './itemisedRestore';
 import type { CheckedStream, RestoreOptions, RestoreResult } from './itemisedRestore';
 import { refuseBlocked, refuseForeign, refuseOther } from './planGuards';
 import { notRestored, planFingerprint } from './planRestore';
-import { finishInterrupted } from './resume';
+import { lockedFor } from './resume';
 import { openPlain } from './source';
 import type { StoredSource } from './source';
 import { verifySource } from './verifySource';
-import { isUnwritable, lockWhereWritable, whereWritable } from './whereWritable';
+import { isUnwritable, whereWritable } from './whereWritable';
 
 /**
  * Carries out a confirmed plan: a safety backup of the present state, then the restore, then the check that
@@ -35,14 +35,11 @@ export async function restore(
   const { plan } = options;
   refuseForeign(plan, parts.name);
   refuseBlocked(plan);
-  const lock = await lockWhereWritable(parts.vault, parts.name, 'restore', context.log);
-  const locked = { ...context, signal: AbortSignal.any([context.signal, lock.signal]) };
-  try {
-    await finishInterrupted(parts, locked);
+  return lockedFor(parts, 'restore', context, async (locked) => {
     locked.progress({ phase: 'Checking the plan' });
     const { adapter } = parts;
     if (isItemised(adapter, plan.choices)) {
-      return await restoreItems(source, { ...parts, adapter }, options, locked, {
+      return restoreItems(source, { ...parts, adapter }, options, locked, {
         safetyBackup: () => safetyBackupFor(plan, parts, locked),
         checked: () =>
           adapter.comparesContent === true
@@ -83,9 +80,7 @@ export async function restore(
       });
     }
     return result;
-  } finally {
-    await lock.release();
-  }
+  });
 }
 
 async function safetyBackupFor(
@@ -113,16 +108,16 @@ async function safetyBackupFor(
 
 /** Who needs the restore now, and has no other vault, can go without. */
 function noSafetyBackup(cause: unknown): ClusterBackupError {
-  const { code, category, message, next } = toErrorInfo(cause);
-  return new ClusterBackupError(
-    {
-      code,
-      category,
-      message: `The safety backup failed, so nothing was changed. ${message}`,
-      next: `${next} Or restore without a safety backup. You then cannot get back what the cluster contains now.`,
-    },
-    { cause },
-  );
+  return reworded(cause, ({ message, next }) => ({
+    message: `The safety backup failed, so nothing was changed. ${message}`,
+    next: `${next} Or restore without a safety backup. You then cannot get back what the cluster contains now.`,
+  }));
+}
+
+/** A context whose progress says that it is that of the safety backup. */
+export function forSafetyBackup(context: RunContext): RunContext {
+  const progress: Progress = (u) => context.progress({ ...u, phase: `Safety backup: ${u.phase}` });
+  return { ...context, progress };
 }
 
 /** What left the cluster with content of the backup, if not with all of it as it was. */
@@ -177,15 +172,9 @@ async function makeSafetyBackup(
   // Keys that have expired must not stand in the way of a restore; the plan has said so.
   const { encryption: usual } = parts;
   const encryption = usual.kind === 'openpgp' ? { ...usual, evenExpired: true } : usual;
+  const safety = forSafetyBackup(context);
   const inMode = (mode: string | undefined) =>
-    backUpLocked(
-      { ...parts, encryption },
-      { mode, scope, origin: { kind: 'safety' } },
-      {
-        ...context,
-        progress: (u) => context.progress({ ...u, phase: `Safety backup: ${u.phase}` }),
-      },
-    );
+    backUpLocked({ ...parts, encryption }, { mode, scope, origin: { kind: 'safety' } }, safety);
   try {
     return await inMode(first?.id);
   } catch (error) {

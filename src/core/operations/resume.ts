@@ -1,6 +1,6 @@
 import type { RunContext } from '../ports';
 import type { ClusterParts } from './context';
-import { lockWhereWritable } from './whereWritable';
+import { lockWhereWritable, holding } from './whereWritable';
 
 /**
  * Does what a run that was cut off has left to do, e.g. brings services back that it had stopped. For a caller that
@@ -42,10 +42,19 @@ export async function resumeInterrupted(
   if (((await parts.adapter.interrupted?.()) ?? []).length === 0) return [];
   const purpose = 'complete an interrupted run';
   const lock = await lockWhereWritable(parts.vault, parts.name, purpose, context.log);
-  try {
-    const signal = AbortSignal.any([context.signal, lock.signal]);
-    return await finishInterrupted(parts, { ...context, signal });
-  } finally {
-    await lock.release();
-  }
+  return holding(lock, context, (c) => finishInterrupted(parts, c));
+}
+
+/** Runs while nobody else works on the cluster, after what a run before was cut off in has been finished. */
+export async function lockedFor<T>(
+  parts: ClusterParts,
+  purpose: string,
+  context: RunContext,
+  run: (context: RunContext) => Promise<T>,
+): Promise<T> {
+  const lock = await lockWhereWritable(parts.vault, parts.name, purpose, context.log);
+  return holding(lock, context, async (c) => {
+    await finishInterrupted(parts, c);
+    return run(c);
+  });
 }

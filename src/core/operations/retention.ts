@@ -1,26 +1,9 @@
 import { coreErrors } from '../errors';
 import type { HostedRetention, RunContext } from '../ports';
-import type { RetentionChange, RetentionPlan, RetentionSettings } from '../retention/settings';
+import type { RetentionPlan, RetentionSettings } from '../retention/settings';
 import type { ClusterParts } from './context';
-import { lockedFor } from './hosted';
+import { lockedFor } from './resume';
 import { refuseOther } from './planGuards';
-
-/** How long the platform keeps its backups. */
-export function readRetention(
-  parts: ClusterParts,
-  context: RunContext,
-): Promise<RetentionSettings> {
-  return retentionOf(parts).read(context);
-}
-
-/** What a change of that would send, and what will be there then; changes nothing. */
-export function planRetention(
-  parts: ClusterParts,
-  change: RetentionChange,
-  context: RunContext,
-): Promise<RetentionPlan> {
-  return retentionOf(parts).plan(change, context);
-}
 
 /**
  * Sends a change that was shown and agreed to, once, after it was planned anew.
@@ -59,7 +42,8 @@ export function refuseBlockedRetention({ change, items }: RetentionPlan): void {
   });
 }
 
-function retentionOf({ adapter, definition }: ClusterParts): HostedRetention {
+/** How long the platform keeps its backups. @throws `core.unsupported` */
+export function retentionOf({ adapter, definition }: ClusterParts): HostedRetention {
   if (adapter.retention !== undefined) return adapter.retention();
   throw coreErrors.unsupported({
     message: `${definition.title} has no retention settings that can be read or changed.`,

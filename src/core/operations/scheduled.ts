@@ -1,31 +1,30 @@
-import { coreErrors, isClusterBackupError, toErrorInfo } from '../errors';
+import { announces } from '../backupQuestions';
+import { coreErrors, toErrorInfo, hasCode } from '../errors';
 import { lacksText } from '../model';
-import type { Backup, BackupScope } from '../model';
+import type { Backup, BackupChoices } from '../model';
 import { hostedPolicyBackup, isHostedMode, scheduledLabel } from '../policy/hosted';
 import { policyBackup } from '../policy/policyBackup';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { RunContext, Vault } from '../ports';
+import type { ServedMoment } from '../ports/vault';
 import { destructiveLines } from '../restoreChoices';
 import { nextCheck } from '../schedule/checks';
 import type { CheckRhythm } from '../schedule/checks';
 import { hadItsBackup } from '../schedule/planned';
-import type { ServedMoment } from '../ports/vault';
-import { announces } from '../backupQuestions';
 import { backUpLocked, blockedBackup, checkRequest, planBackup } from './backup';
 import type { ClusterParts } from './context';
-import { hostedOf } from './hosted';
+import { hostedOf } from './context';
 import { newestOpens } from './newestOpens';
 import { clearKilled, finishInterrupted } from './resume';
 import type { CheckResult } from './verify';
+import { holding } from './whereWritable';
 
 /** A run of a schedule. */
-export interface ScheduledRun {
+export interface ScheduledRun extends Pick<BackupChoices, 'mode' | 'scope'> {
   /** The interval as written. */
   schedule: string;
   /** The planned moment, ISO 8601: one begun since then is the run's backup. */
   since: string;
-  mode?: string | undefined;
-  scope?: BackupScope | undefined;
   /** Called under the lock, before anything is asked of the cluster; where it throws, no backup is made. */
   before?: ((signal: AbortSignal) => Promise<void>) | undefined;
 }
@@ -52,44 +51,43 @@ export async function scheduledBackup(
   context: RunContext,
 ): Promise<{ id: string } | undefined> {
   refusePlatformSchedule(parts);
-  const { mode, scope } = run;
-  const request = { mode: checkRequest(parts, { mode, scope }), scope };
-  const lock = await parts.vault.lock(parts.name, 'scheduled backup');
-  try {
-    await clearKilled(parts, context);
-    const signal = AbortSignal.any([context.signal, lock.signal]);
-    const backups = await policyBackups(parts, request.mode, { ...context, signal });
-    const now = context.clock.now().getTime();
-    const since = Date.parse(run.since);
-    const made = begunSince(backups, since, now);
-    if (made !== undefined) {
-      context.log.debug(
-        `Cluster "${parts.name}": the backup ${made.id} was already started after ${run.since}.`,
-      );
-      return undefined;
-    }
-    // Where no good one is left, the moment's own was made for nothing.
-    if (
-      backups.some(isGood) &&
-      hadItsBackup(await parts.vault.lastServed(parts.name), since, now)
-    ) {
-      context.log.debug(
-        `Cluster "${parts.name}": the backup for ${run.since} was made and has been deleted since.`,
-      );
-      return undefined;
-    }
-    const backup = await record({ ...context, signal }, async (c) => {
-      await run.before?.(c.signal);
-      await finishInterrupted(parts, c);
-      await newestOpens(parts);
-      await refuseUnattended(parts, request, c);
-      return { id: await make(parts, { ...run, ...request }, c) };
-    });
-    await note(parts, { moment: since, at: now }, context);
-    return backup;
-  } finally {
-    await lock.release();
-  }
+  const request = checkRequest(parts, run);
+  return holding(
+    await parts.vault.lock(parts.name, 'scheduled backup'),
+    context,
+    async (locked) => {
+      await clearKilled(parts, context);
+      const backups = await policyBackups(parts, request.mode, locked);
+      const now = context.clock.now().getTime();
+      const since = Date.parse(run.since);
+      const made = begunSince(backups, since, now);
+      if (made !== undefined) {
+        context.log.debug(
+          `Cluster "${parts.name}": the backup ${made.id} was already started after ${run.since}.`,
+        );
+        return undefined;
+      }
+      // Where no good one is left, the moment's own was made for nothing.
+      if (
+        backups.some(isGood) &&
+        hadItsBackup(await parts.vault.lastServed(parts.name), since, now)
+      ) {
+        context.log.debug(
+          `Cluster "${parts.name}": the backup for ${run.since} was made and has been deleted since.`,
+        );
+        return undefined;
+      }
+      const backup = await record(locked, async (c) => {
+        await run.before?.(c.signal);
+        await finishInterrupted(parts, c);
+        await newestOpens(parts);
+        await refuseUnattended(parts, request, c);
+        return { id: await make(parts, run, c) };
+      });
+      await note(parts, { moment: since, at: now }, context);
+      return backup;
+    },
+  );
 }
 
 /** Backups of a cluster as its policy sees them, those of the mode's side: the vault's, or the platform's. */
@@ -98,7 +96,7 @@ export async function policyBackups(
   mode: string | undefined,
   context: RunContext,
 ): Promise<PolicyBackup[]> {
-  if (!isHostedMode(parts, checkRequest(parts, { mode }))) {
+  if (!isHostedMode(parts, checkRequest(parts, { mode }).mode)) {
     return (await parts.vault.list(parts.name)).map(policyBackup);
   }
   const { backups } = await hostedOf(parts).list(context);
@@ -117,7 +115,7 @@ function refusePlatformSchedule({ definition }: ClusterParts): void {
 /** @throws `core.backupBlocked` where something stops it, or a person would have to agree to it */
 async function refuseUnattended(
   parts: ClusterParts,
-  request: { mode: string; scope?: BackupScope | undefined },
+  request: BackupChoices,
   context: RunContext,
 ): Promise<void> {
   if (!announces(parts.definition.capabilities, request.mode)) return;
@@ -134,7 +132,7 @@ async function refuseUnattended(
 
 async function make(
   parts: ClusterParts,
-  { schedule, mode, scope }: ScheduledRun & { mode: string },
+  { schedule, mode, scope }: ScheduledRun,
   context: RunContext,
 ): Promise<string> {
   if (!isHostedMode(parts, mode)) {
@@ -146,9 +144,7 @@ async function make(
     return id;
   }
   const label = scheduledLabel(schedule, context.clock.now());
-  checkRequest(parts, { mode, scope, label });
-  const { encryption } = parts;
-  const { id } = await hostedOf(parts).create({ mode, scope, label, encryption }, context);
+  const { id } = await hostedOf(parts).create(checkRequest(parts, { mode, scope, label }), context);
   context.log.info(`${parts.name}: made ${label} on the platform (id ${id})`);
   return id;
 }
@@ -204,16 +200,15 @@ export async function scheduledCheck(
     context.log.debug(`Cluster "${cluster}": another process is verifying its backups.`);
     return undefined;
   }
-  try {
+  return holding(lock, context, async (locked) => {
     const backup = await vault.get(id);
     if (backup === undefined) return undefined;
     const isDue =
       rhythm === undefined ||
       nextCheck(rhythm, [policyBackup(backup)], context.clock.now()) !== undefined;
     if (!isDue) return undefined;
-    const signal = AbortSignal.any([context.signal, lock.signal]);
     try {
-      const checked = await check(backup, { ...context, signal });
+      const checked = await check(backup, locked);
       const { result, of } = checked.verification;
       const what = of === 'stored' ? 'the stored file is' : 'it is';
       const found = `${what} ${result === 'ok' ? 'intact' : 'DAMAGED'}`;
@@ -224,11 +219,5 @@ export async function scheduledCheck(
       context.log.info(`${backup.manifest.file} was deleted while it was being verified.`);
       return undefined;
     }
-  } finally {
-    await lock.release();
-  }
-}
-
-function hasCode(error: unknown, code: string): boolean {
-  return isClusterBackupError(error) && error.code === code;
+  });
 }

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isClusterBackupError, toErrorInfo } from '../errors';
-import type { Log, Vault, VaultLock } from '../ports';
+import type { Log, Vault, VaultLock, RunContext } from '../ports';
 
 /** What says that nothing can be written to a vault now, whatever it holds. */
 const UNWRITABLE = ['diskFull', 'quota', 'notWritable', 'ioFailed', 'notMounted'];
@@ -85,4 +85,17 @@ export async function lockWhereWritable(
       );
     },
   };
+}
+
+/** Runs work that is cancelled if the lock is lost, and then releases the lock. */
+export async function holding<T>(
+  lock: VaultLock,
+  context: RunContext,
+  work: (context: RunContext) => Promise<T>,
+): Promise<T> {
+  try {
+    return await work({ ...context, signal: AbortSignal.any([context.signal, lock.signal]) });
+  } finally {
+    await lock.release();
+  }
 }

@@ -1,19 +1,14 @@
 import type { Readable } from 'node:stream';
-import type { BackupScope } from '../model';
+import type { BackupChoices } from '../model';
 import type { PlanLine } from '../plan';
 import type { EncryptionRequest } from './encryption';
 import type { SnapshotReport } from './snapshot';
 
-export interface BackupRequest {
+/** The choices as an adapter gets them. */
+export interface BackupRequest extends BackupChoices {
   mode: string;
-  /** What of the cluster; its default parts, whole, when left out. */
-  scope?: BackupScope | undefined;
-  /** Which server takes it, where that can be chosen (`Capabilities.takenOn`); the adapter picks when left out. */
-  on?: string | undefined;
   /** How the cluster's backups are encrypted, for a system that can do it itself. */
   encryption?: EncryptionRequest | undefined;
-  /** Answers to what the backup's plan asks (`PlanLine.questions`). */
-  answers?: Readonly<Record<string, string>> | undefined;
 }
 
 /** Bytes on their way from a cluster, and what the cluster said about them. */

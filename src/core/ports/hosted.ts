@@ -1,4 +1,10 @@
-import type { HostedBackup, HostedListing, HostedRef, RestoreChoices } from '../model';
+import type {
+  HostedBackup,
+  HostedListing,
+  HostedRef,
+  RestoreChoices,
+  BackupChoices,
+} from '../model';
 import type { PlanLine, RemovePlan } from '../plan';
 import type { RetentionChange, RetentionPlan, RetentionSettings } from '../retention/settings';
 import type { BackupRequest, BackupSource } from './backup';
@@ -11,10 +17,7 @@ export interface HostedBackups {
    * Makes one and follows it to its end.
    * @throws with the platform's own reason where it failed
    */
-  create(
-    request: BackupRequest & { label?: string | undefined },
-    context: RunContext,
-  ): Promise<HostedBackup>;
+  create(request: BackupRequest, context: RunContext): Promise<HostedBackup>;
   /** Its bytes; capability `hosted.fetch`. */
   fetch?(id: string, context: RunContext): Promise<BackupSource>;
   /** What a restore of it would do, asked of the platform and changing nothing; capability `hosted.restore`. */
@@ -60,7 +63,7 @@ export interface HostedRestoreLines {
   backup: HostedBackup;
   items: PlanLine[];
   /** How the safety backup is made (`HostedBackups.create`). */
-  safety?: Pick<BackupRequest, 'mode' | 'on' | 'answers'> & { label?: string };
+  safety?: BackupChoices;
   /** Why no safety backup can be made; then none is. */
   noSafetyBackup?: string;
 }

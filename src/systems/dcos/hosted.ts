@@ -118,7 +118,7 @@ async function restore(api: DcosApi, id: string, context: RunContext) {
     ...backup,
     isOver: (seen) => watch.look(seen) !== undefined,
     silent: (silence) => {
-      const message = `${silence.message} It accepted the request, but lists the backup without a restore.`;
+      const message = `${silence.message} It accepted the request, but has not reported it.`;
       return watch.begun ? dcosErrors.silent(silence) : dcosErrors.restoreUnconfirmed({ message });
     },
   });

@@ -31,7 +31,7 @@ const UCP: Omit<Platform, 'where' | 'silence'> = {
 export async function createHosted(
   ucp: UcpConnections,
   api: UcpApi,
-  request: BackupRequest & { label?: string | undefined },
+  request: BackupRequest,
   context: RunContext,
 ): Promise<HostedBackup> {
   const { apiFolder, timeouts } = ucp.connection;

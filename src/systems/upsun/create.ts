@@ -24,7 +24,7 @@ const PAUSE = 500;
  */
 export async function createUpsunBackup(
   upsun: UpsunConnections,
-  request: BackupRequest & { label?: string | undefined },
+  request: BackupRequest,
   context: RunContext,
 ): Promise<HostedBackup> {
   const { signal, log } = context;

@@ -1,4 +1,3 @@
-import { defined } from '../../core/defined';
 import type { ResolvedCluster } from '../../app/resolvedCluster';
 import {
   announces,
@@ -6,10 +5,12 @@ import {
   openQuestion,
   withBackupAnswer,
 } from '../../core/backupQuestions';
-import type { BackupChoices, OpenQuestion } from '../../core/backupQuestions';
+import type { OpenQuestion } from '../../core/backupQuestions';
+import { defined } from '../../core/defined';
 import { labelProblem } from '../../core/model';
-import type { BackupScope } from '../../core/model';
+import type { BackupChoices } from '../../core/model';
 import type { PlanLine, PlanQuestion } from '../../core/plan';
+import { isHostedMode } from '../../core/policy/hosted';
 import type { BackupModeInfo, BackupPlan } from '../../core/ports';
 import { BACK_UP, backupDecision, blockedText, lineText, warns } from '../backupPlanWords';
 import { editorErrors } from '../editorErrors';
@@ -26,24 +27,18 @@ export interface BackupStart {
   of: string;
   /** Those that will do, the usual one first. */
   modes: readonly BackupModeInfo[];
-  /** Only this, where it was called on an object. */
-  only?: BackupScope['only'];
-  /** Which server takes it, where it was called on one. */
-  on?: string | undefined;
-  label?: string | undefined;
+  /** What is already chosen: the object or server that it was called on, or a label. */
+  choices?: BackupChoices;
 }
 
 /** A backup that was planned and agreed to. */
-export interface Agreed extends Omit<BackupChoices, 'parts'> {
+export interface Agreed extends Required<BackupStart> {
   cluster: ResolvedCluster;
   /** "Back Up prod". */
   title: string;
-  scope: BackupScope;
-  /** To what the plan asked. */
-  answers?: Readonly<Record<string, string>> | undefined;
   items: readonly PlanLine[];
   /** The companion is backed up beside it. */
-  companion: boolean;
+  withCompanion: boolean;
 }
 
 interface Row extends PickItem {
@@ -64,24 +59,19 @@ export async function askBackup(
   companion: string | undefined,
   { quick = false } = {},
 ): Promise<Agreed | undefined> {
-  const { ui, store, secrets, log } = services;
-  const { entry, modes, only } = start;
+  const { ui, store, secrets, log, client } = services;
+  const { entry, modes } = start;
   const { capabilities } = entry.definition;
-  const fixed = { parts: only !== undefined, on: start.on !== undefined };
-  let chosen: BackupChoices = { mode: modes[0]?.id ?? '', on: start.on, label: start.label };
-  const answers: Record<string, string> = {};
+  let chosen: BackupChoices = { mode: modes[0]?.id, ...start.choices };
+  const fixed = { parts: chosen.scope !== undefined, on: chosen.on !== undefined };
   let resolved: ResolvedCluster | undefined;
   const cluster = async () => (resolved ??= await store.resolve(entry, secrets.asking));
-  const scope = (): BackupScope => ({
-    ...defined({ only }),
-    ...(chosen.parts !== undefined && { parts: [...chosen.parts] }),
-  });
   const ask = async (): Promise<BackupPlan> => {
     if (!announces(capabilities, chosen.mode)) return { items: [] };
-    const { mode, on } = chosen;
-    const given = Object.keys(answers).length === 0 ? {} : { answers: { ...answers } };
-    const params = { cluster: await cluster(), mode, scope: scope(), on, ...given };
-    return planOf(services, titleOf(start, mode), params);
+    const params = { ...chosen, cluster: await cluster() };
+    return withProgress(titleOf(start, chosen.mode), ({ signal, report }) =>
+      client.call('planBackup', params, { signal, progress: ({ phase }) => report(phase) }),
+    );
   };
 
   let plan = await ask();
@@ -104,38 +94,26 @@ export async function askBackup(
   }
 
   const title = titleOf(start, chosen.mode);
-  for (
-    let open = openQuestion(plan.items, answers);
-    open;
-    open = openQuestion(plan.items, answers)
-  ) {
+  for (;;) {
+    const open = openQuestion(plan.items, chosen.answers ?? {});
+    if (open === undefined) break;
     const answer = await askOpen(services, title, open);
     if (answer === undefined) return undefined;
-    answers[open.question.answer] = answer;
+    chosen.answers = { ...chosen.answers, [open.question.answer]: answer };
     plan = await ask();
   }
   const { items } = plan;
   const blocked = blockedText(entry.config.name, items);
   if (blocked !== undefined) throw editorErrors.backupBlocked({ message: blocked });
   for (const line of items) log.info(`${entry.config.name}: ${lineText(line)}`);
-  const { mode, label } = chosen;
   // What the plan said, and the person saw, is what is done.
   const placed = backupQuestions(capabilities, chosen, plan, { modes, fixed });
   const on = chosen.on ?? placed.find(({ answer }) => answer === 'on')?.value;
-  const given = Object.keys(answers).length === 0 ? {} : { answers };
-  const agreed = {
-    cluster: await cluster(),
-    title,
-    mode,
-    on,
-    label,
-    scope: scope(),
-    items,
-    ...given,
-  };
-  if (!warns(items)) return { ...agreed, companion: false };
+  const choices = defined({ ...chosen, on });
+  const agreed = { ...start, choices, cluster: await cluster(), title, items };
+  if (!warns(items)) return { ...agreed, withCompanion: false };
   const decision = await ui.decide(backupDecision(title, items, companion));
-  return decision === undefined ? undefined : { ...agreed, companion: decision !== BACK_UP };
+  return decision === undefined ? undefined : { ...agreed, withCompanion: decision !== BACK_UP };
 }
 
 function rowsOf(questions: readonly PlanQuestion[], isOnlyExport: boolean): Row[] {
@@ -151,14 +129,13 @@ function rowsOf(questions: readonly PlanQuestion[], isOnlyExport: boolean): Row[
   ];
 }
 
-function titleOf({ entry, of }: BackupStart, mode: string): string {
+function titleOf({ entry, of }: BackupStart, mode: string | undefined): string {
   return `${isExport(entry, mode) ? 'Export' : 'Back Up'} ${of}`;
 }
 
 /** What only comes into the vault as an export is not called a backup. */
-function isExport({ definition: { capabilities } }: ClusterEntry, mode: string): boolean {
-  const { exports, modes } = capabilities;
-  return exports !== undefined && modes.find(({ id }) => id === mode)?.hosted !== true;
+function isExport(entry: ClusterEntry, mode: string | undefined): boolean {
+  return entry.definition.capabilities.exports !== undefined && !isHostedMode(entry, mode);
 }
 
 /** A button where one answer is what goes on. */
@@ -177,17 +154,4 @@ async function askOpen(
   const { title: message, detail } = line;
   const decision = { message, ...defined({ detail }), buttons: [action] };
   return (await ui.decide(decision)) === undefined ? undefined : first.value;
-}
-
-function planOf(
-  services: Services,
-  title: string,
-  params: Parameters<Services['client']['call']>[1] & { cluster: ResolvedCluster },
-): Promise<BackupPlan> {
-  return withProgress(title, ({ signal, report }) =>
-    services.client.call('planBackup', params, {
-      signal,
-      progress: ({ phase }) => report(phase),
-    }),
-  );
 }

@@ -37,7 +37,7 @@ export async function backUpItem(
   const { entry, item } = chosen;
   const of = `${item.kind} ${item.name} of ${entry.config.name}`;
   const { modes } = entry.definition.capabilities;
-  await backUp(services, { entry, of, modes, only: [selectorOf(item)] });
+  await backUp(services, { entry, of, modes, choices: { scope: { only: [selectorOf(item)] } } });
 }
 
 /** *Back Up Here*: on the server it was called on, where the system lets one be chosen. */
@@ -59,7 +59,7 @@ export async function backUpHere(
   const modes = capabilities.modes.filter(({ id }) => canPlace(capabilities, id));
   const on = selectorOf(item).name;
   const of = capabilities.takenOn?.equal === true ? name : `${on} of ${name}`;
-  await backUp(services, { entry, of, modes, on });
+  await backUp(services, { entry, of, modes, choices: { on } });
 }
 
 /** An object as a scope names it: the id's name tells volumes of two nodes apart. */
@@ -70,24 +70,22 @@ export function selectorOf({ id, kind }: Pick<ContentsItem, 'id' | 'kind'>) {
 async function backUp(services: Services, asked: BackupStart): Promise<void> {
   const isStored = asked.modes.some(({ hosted }) => hosted !== true);
   const entry = isStored ? await keepOutsideContainer(services, asked.entry) : asked.entry;
-  const { of } = asked;
   const start = { ...asked, entry };
   const companion = companionOf(entry);
   const agreed = await askBackup(services, start, companion?.title);
   if (agreed === undefined) return;
-  const run: BackupRun = { entry, of, agreed };
-  if (companion === undefined) return runBackup(services, run);
-  const beside = () => companionRun(services, start, companion, agreed.label);
-  const first = agreed.companion ? await beside() : undefined;
-  if (agreed.companion && first === undefined) return;
+  if (companion === undefined) return runBackup(services, agreed);
+  const askCompanion = () => companionRun(services, start, companion, agreed.choices.label);
+  const first = agreed.withCompanion ? await askCompanion() : undefined;
+  if (agreed.withCompanion && first === undefined) return;
   // Restored in this order, so backed up in it.
   if (first !== undefined) await runOrTell(services, first);
   const later = () =>
     runCommand(services, commands.createBackup, async () => {
-      const other = await beside();
+      const other = await askCompanion();
       if (other !== undefined) await runBackup(services, other);
     });
-  await runBackup(services, { ...run, companion: { title: companion.title, start: later } });
+  await runBackup(services, { ...agreed, companion: { title: companion.title, start: later } });
 }
 
 /** A backup of the companion, all of it in its usual mode; undefined when the person gives up. */
@@ -100,10 +98,9 @@ async function companionRun(
   const found = await companionEntry(services, of, companion);
   if (found === undefined) return undefined;
   const entry = await keepOutsideContainer(services, found);
-  const { name } = entry.config;
-  const start = { entry, of: name, modes: entry.definition.capabilities.modes, label };
-  const agreed = await askBackup(services, start, undefined, { quick: true });
-  return agreed && { entry, of: name, agreed };
+  const { modes } = entry.definition.capabilities;
+  const start = { entry, of: entry.config.name, modes, choices: { label } };
+  return askBackup(services, start, undefined, { quick: true });
 }
 
 /** One of two: that it failed is told, and the other is made all the same, unless it was cancelled. */

@@ -1,5 +1,4 @@
 import * as vscode from 'vscode';
-import { defined } from '../../core/defined';
 import { lacksText } from '../../core/model';
 import type { Backup, HostedBackup, MadeBackup } from '../../core/model';
 import { isHostedMode } from '../../core/policy/hosted';
@@ -10,7 +9,6 @@ import { openingText, warns } from '../backupPlanWords';
 import { runCommand } from '../run';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
-import type { ClusterEntry } from '../store/clusterStore';
 import { newVaultFor } from '../store/newVault';
 import type { Agreed } from './askBackup';
 import { bytesText, spanText } from '../../text/figures';
@@ -21,11 +19,7 @@ const IS_NEW = 'Use as New Passphrase';
 const FETCH = 'Download to Vault';
 
 /** A backup of which everything was asked. */
-export interface BackupRun {
-  entry: ClusterEntry;
-  /** What is backed up: "prod", "stack shop of prod". */
-  of: string;
-  agreed: Agreed;
+export interface BackupRun extends Agreed {
   /** The user has confirmed a passphrase that does not open the newest backup. */
   isNewPassphrase?: boolean;
   /** Offered once it is done. */
@@ -34,27 +28,15 @@ export interface BackupRun {
 
 /** Backs up with progress and a cancel that cancels, and tells how it went. */
 export async function runBackup(services: Services, run: BackupRun): Promise<void> {
-  const { entry, agreed } = run;
-  const { cluster, mode, label, scope, on, items, answers } = agreed;
-  const title = on === undefined ? agreed.title : `${agreed.title} on ${on}`;
-  const common = {
-    cluster,
-    mode,
-    label,
-    ...defined({ on, answers }),
-    ...(Object.keys(scope).length === 0 ? {} : { scope }),
-  };
+  const { entry, cluster, choices, items } = run;
+  const { mode, scope, on } = choices;
+  const title = on === undefined ? run.title : `${run.title} on ${on}`;
   if (!(await approve(services, cluster, scope))) return;
   const start = performance.now();
   const took = () => spanText((performance.now() - start) / 1000);
   const isHosted = isHostedMode(entry, mode);
   const newVault = isHosted ? undefined : await newVaultFor(services, entry);
-  const params = {
-    ...common,
-    newVault,
-    knownPassphrase: run.isNewPassphrase === true,
-    origin: { kind: 'manual' as const },
-  };
+  const params = { ...choices, cluster, newVault, knownPassphrase: run.isNewPassphrase === true };
   const abort = new AbortController();
   let made: MadeBackup;
   try {
@@ -88,11 +70,11 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
 }
 
 function tellBackup(services: Services, run: BackupRun, backup: Backup, took: string): void {
-  const { entry, of, companion, agreed } = run;
+  const { entry, of, companion, items } = run;
   const { manifest } = backup;
   const index = manifest.snapshot?.index === undefined ? '' : `, index ${manifest.snapshot.index}`;
   // Where it was warned, the companion was offered with the warning.
-  const offered = companion !== undefined && !warns(agreed.items) ? [companion.title] : [];
+  const offered = companion !== undefined && !warns(items) ? [companion.title] : [];
   const did = entry.definition.capabilities.exports === undefined ? 'Backed up' : 'Exported';
   const { incomplete } = manifest;
   const facts = `${bytesText(manifest.bytes)}${index}, verified, in ${took}`;

@@ -44,9 +44,9 @@ describe('What can be chosen of a backup', () => {
   it('takes an answer, and forgets one that says the usual', () => {
     const chosen = { mode: 'live' };
     const less = withBackupAnswer(capabilities, chosen, 'parts', 'volumes');
-    assert.deepEqual(less.parts, ['volumes']);
+    assert.deepEqual(less.scope?.parts, ['volumes']);
     const usual = withBackupAnswer(capabilities, less, 'parts', 'volumes,definitions');
-    assert.equal(usual.parts, undefined);
+    assert.equal(usual.scope, undefined);
     assert.equal(withBackupAnswer(capabilities, chosen, 'on', 'b').on, 'b');
     assert.equal(
       withBackupAnswer(capabilities, { ...chosen, label: 'x' }, 'label', '').label,

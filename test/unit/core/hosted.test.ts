@@ -2,26 +2,18 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { openActivityFolder } from '../../../src/app/state/activityFolder';
 import { coreErrors } from '../../../src/core/errors';
 import type { HostedBackup } from '../../../src/core/model';
 import { recorded } from '../../../src/core/operations/activity';
-import { backUp, planBackup } from '../../../src/core/operations/backup';
+import { backUp, planBackup, createHosted, fetchHosted } from '../../../src/core/operations/backup';
 import type { ClusterParts } from '../../../src/core/operations/context';
-import {
-  createHosted,
-  fetchHosted,
-  listHosted,
-  planHostedRestore,
-  restoreHosted,
-} from '../../../src/core/operations/hosted';
+import { hostedOf } from '../../../src/core/operations/context';
+import { planHostedRestore, restoreHosted } from '../../../src/core/operations/hostedRestore';
 import { planRestore } from '../../../src/core/operations/planRestore';
 import { planHostedRemove, removeHosted } from '../../../src/core/operations/remove';
 import { restore } from '../../../src/core/operations/restore';
-import {
-  planRetention,
-  readRetention,
-  writeRetention,
-} from '../../../src/core/operations/retention';
+import { writeRetention, retentionOf } from '../../../src/core/operations/retention';
 import type { HostedRestorePlan, PlanLine, RestorePlan } from '../../../src/core/plan';
 import type {
   HostedAdapter,
@@ -31,7 +23,6 @@ import type {
 } from '../../../src/core/ports';
 import type { RetentionPlan, RetentionSettings } from '../../../src/core/retention/settings';
 import { createEncryptor } from '../../../src/openpgp/encryptor';
-import { openActivityFolder } from '../../../src/app/state/activityFolder';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { coreContext, fails, letters, lettersSystem } from './fakes';
 
@@ -238,7 +229,7 @@ describe('backups that a platform keeps', () => {
   });
 
   it('are listed with what may be missing', async () => {
-    const { backups, warnings } = await listHosted(parts, context);
+    const { backups, warnings } = await hostedOf(parts).list(context);
     assert.deepEqual(backups, [kept]);
     assert.deepEqual(warnings, ['One was not reached.']);
   });
@@ -468,9 +459,9 @@ describe('backups that a platform keeps', () => {
   describe('kept as long as the platform says', () => {
     it('is read and planned while others work, and written while nobody does', async () => {
       const held = await parts.vault.lock('prod', 'backup');
-      assert.deepEqual(await readRetention(parts, context), settings);
+      assert.deepEqual(await retentionOf(parts).read(context), settings);
       const change = { kind: 'staging', policy: { schedules: [] } };
-      const made = await planRetention(parts, change, context);
+      const made = await retentionOf(parts).plan(change, context);
       assert.deepEqual(made.change, change);
       await held.release();
       await refusedWhileLocked(() => writeRetention(parts, made, context));
@@ -487,7 +478,7 @@ describe('backups that a platform keeps', () => {
     for (const [what, now] of changes) {
       it(`is not written where ${what} since the plan was made`, async () => {
         platform.policy = { items: [told] };
-        const made = await planRetention(parts, retentionPlan.change, context);
+        const made = await retentionOf(parts).plan(retentionPlan.change, context);
         platform.policy = { items: [told], ...now };
         await fails(writeRetention(parts, made, context), 'core.planChanged');
         assert.deepEqual(platform.calls, []);
@@ -497,7 +488,7 @@ describe('backups that a platform keeps', () => {
 
     it('is not written where the plan is blocked', async () => {
       platform.policy = { items: [blocker] };
-      const made = await planRetention(parts, retentionPlan.change, context);
+      const made = await retentionOf(parts).plan(retentionPlan.change, context);
       await fails(writeRetention(parts, made, context), 'core.badRetention', /It is busy/);
       assert.deepEqual(platform.calls, []);
       await isFree();
@@ -527,7 +518,7 @@ describe('backups that a platform keeps', () => {
       const { status, inventory, close } = platform;
       parts = { ...parts, adapter: { status, inventory, close } as unknown as HostedAdapter };
       await fails(
-        Promise.resolve().then(() => listHosted(parts, context)),
+        Promise.resolve().then(() => hostedOf(parts).list(context)),
         'core.unsupported',
       );
       await fails(createHosted(parts, {}, context), 'core.unsupported');

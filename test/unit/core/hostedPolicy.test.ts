@@ -3,7 +3,7 @@ import { dcos } from '../../../src/systems/dcos/definition';
 import { labelProblem } from '../../../src/core/model';
 import type { HostedBackup, HostedState } from '../../../src/core/model';
 import type { ClusterParts } from '../../../src/core/operations/context';
-import { planPruneHosted, pruneHosted } from '../../../src/core/operations/pruneHosted';
+import { planPruneHosted, pruneHosted } from '../../../src/core/operations/prune';
 import { scheduledBackup } from '../../../src/core/operations/scheduled';
 import { scheduledBy, scheduledLabel } from '../../../src/core/policy/hosted';
 import { temporaryVault } from '../vault/fixtures';

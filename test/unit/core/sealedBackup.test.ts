@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { ClusterParts } from '../../../src/core/operations/context';
-import { fetchHosted } from '../../../src/core/operations/hosted';
+import { fetchHosted } from '../../../src/core/operations/backup';
 import type {
   BackupSource,
   HostedBackups,

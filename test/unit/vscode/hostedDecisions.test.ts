@@ -3,7 +3,7 @@ import { systemById } from '../../../src/systems/registry';
 import type { PolicyConfig } from '../../../src/core/config/policy';
 import type { HostedBackup, HostedState } from '../../../src/core/model';
 import type { ClusterParts } from '../../../src/core/operations/context';
-import { planPruneHosted } from '../../../src/core/operations/pruneHosted';
+import { planPruneHosted } from '../../../src/core/operations/prune';
 import { scheduledLabel } from '../../../src/core/policy/hosted';
 import { HostedDecisions } from '../../../src/vscode/prunes';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';

@@ -1,0 +1,84 @@
+import { defined } from '../core/defined';
+import type { ErrorInfo } from '../core/errors';
+import { recorded } from '../core/operations/activity';
+import type { Activity } from '../core/operations/activity';
+import type { ClusterParts } from '../core/operations/context';
+import type { RunContext, SnapshotFormat, DecryptionSecrets } from '../core/ports';
+import type { OperationsOptions } from './messages/workerMessages';
+import { withParts } from './parts';
+import { secretValues } from './resolvedCluster';
+import type { ResolvedCluster } from './resolvedCluster';
+import { openActivityFolder } from './state/activityFolder';
+import { threadedFormat } from './workers/threadedFormat';
+
+/** Operations that are recorded as activities take the activity's id from the caller that wants to cancel it. */
+export interface Recorded {
+  activityId?: string | undefined;
+}
+
+/** What the activity log says about an operation. */
+interface Recording extends Pick<Activity, 'kind'> {
+  subject?: string | undefined;
+  /** A policy started it. */
+  scheduled?: boolean | undefined;
+}
+
+type ClusterWork<P, T> = (parts: ClusterParts, params: P, context: RunContext) => Promise<T>;
+
+/** What operations are built from: the activity log, the parts of a cluster, and threads. */
+export type Runtime = ReturnType<typeof createRuntime>;
+
+export function createRuntime(options: OperationsOptions) {
+  const { activities: folder, workers } = options;
+  const clock = { now: () => new Date() };
+  const activities = openActivityFolder({ folder, clock, from: () => options.from });
+
+  /** Runs work as an activity. If it is given a cluster instead of a name, that cluster's secrets are masked. */
+  function record<T>(
+    about: Recording & { id?: string | undefined; cluster: ResolvedCluster | string },
+    context: RunContext,
+    run: (context: RunContext) => Promise<T>,
+    backupId?: (result: T) => string | undefined,
+    failure?: (result: T) => ErrorInfo | undefined,
+  ): Promise<T> {
+    const { kind, id, cluster, subject, scheduled } = about;
+    const [name, secrets] =
+      typeof cluster === 'string' ? [cluster, []] : [cluster.connected.name, secretValues(cluster)];
+    const more = { ...defined({ subject }), ...(scheduled === true && { scheduled }) };
+    const activity = { kind, id, cluster: name, by: options.by, ...more };
+    return recorded(activities, activity, secrets, context, run, backupId, failure);
+  }
+
+  /** An operation that works with the parts of a cluster. */
+  function onCluster<P, T>(work: ClusterWork<P, T>) {
+    return (params: P & { cluster: ResolvedCluster }, context: RunContext) =>
+      withParts(params.cluster, options, context.log, (parts) => work(parts, params, context));
+  }
+
+  /** As `onCluster`, and recorded as an activity. */
+  function asActivity<P, T>(
+    work: ClusterWork<P, T>,
+    describe: (params: P) => Recording,
+    backupId?: (result: T) => string | undefined,
+  ) {
+    return (params: P & Recorded & { cluster: ResolvedCluster }, context: RunContext) => {
+      const about = { ...describe(params), id: params.activityId, cluster: params.cluster };
+      return record(about, context, (c) => onCluster(work)(params, c), backupId);
+    };
+  }
+
+  /**
+   * Parts that verify in another thread than the one that reads, encrypts and sends, if there are threads.
+   *
+   * @param decryption for a backup that is encrypted differently from the cluster's own
+   */
+  function threaded<P extends { format: SnapshotFormat }>(
+    parts: P,
+    decryption?: DecryptionSecrets,
+  ): P {
+    const format = workers === undefined ? parts.format : threadedFormat(parts.format, workers);
+    return { ...parts, format, ...defined({ decryption }) };
+  }
+
+  return { options, record, onCluster, asActivity, threaded };
+}
