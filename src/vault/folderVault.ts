@@ -62,6 +62,7 @@ export interface FolderVault extends Vault {
   problems(): readonly VaultProblem[];
   /** A vault begins here, or this is the one after all: the answer to `vault.notMounted`. */
   begin(): Promise<void>;
+  watch(listener: (isUnlisted: boolean) => void): FolderWatch;
 }
 
 /**

@@ -1,6 +1,7 @@
 import { watch, type FSWatcher } from 'node:fs';
 import { lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { FOLDER_MODE } from './files';
 import { CHECK_LOCK, COPY_LOCK, LOCK, LOCK_HOLDER, SERVED, PARTIAL, TEMP, UPDATING } from './names';
 import { clusterFolders } from './scan';
@@ -25,15 +26,25 @@ export class FolderWatch {
   private later: NodeJS.Timeout | undefined;
   private readonly poll: NodeJS.Timeout;
   private looking: Promise<void> | undefined;
+  private isUnlisted = false;
   private disposed = false;
 
+  /** @param listener `isUnlisted`: something has changed since the last `beforeListing` */
   constructor(
     private readonly options: WatchOptions,
-    private readonly listener: () => void,
+    private readonly listener: (isUnlisted: boolean) => void,
   ) {
     void this.look(true);
     this.poll = setInterval(() => void this.look(false), options.pollMs);
     this.poll.unref();
+  }
+
+  /** Marks all changes so far as listed. The caller lists the vault next. */
+  async beforeListing(): Promise<void> {
+    // Otherwise the next poll would report the same changes again. A slow share is not waited for.
+    const looked = Promise.resolve(this.looking).then(() => this.look(false));
+    await Promise.race([looked, delay(this.options.debounceMs)]);
+    this.isUnlisted = false;
   }
 
   dispose(): void {
@@ -92,12 +103,13 @@ export class FolderWatch {
   private changed(): void {
     if (this.disposed) return;
     const { debounceMs, settleMs } = this.options;
+    this.isUnlisted = true;
     this.soon ??= setTimeout(() => {
       this.soon = undefined;
-      this.listener();
+      this.listener(this.isUnlisted);
     }, debounceMs);
     clearTimeout(this.later);
-    this.later = setTimeout(this.listener, debounceMs + settleMs + 100);
+    this.later = setTimeout(() => this.listener(this.isUnlisted), debounceMs + settleMs + 100);
     this.later.unref();
   }
 }

@@ -14,6 +14,7 @@ import type { ClusterEntry } from '../../app/clusterEntry';
 import { configFiles, readClusters, watchConfigFiles } from './configurations';
 import type { FileProblem } from './configurations';
 import { Observable } from './observable';
+import type { FolderWatch } from '../../vault/watch';
 
 export type { ClusterEntry } from '../../app/clusterEntry';
 
@@ -37,7 +38,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   #state: StoreState = 'loading';
   #isSeen = false;
   /** By their folder: each vault is opened once, and watched. */
-  readonly #vaults = new Map<string, { vault: FolderVault; watcher: { dispose(): void } }>();
+  readonly #vaults = new Map<string, { vault: FolderVault; watcher: FolderWatch }>();
   #loading: Promise<void> | undefined;
   /** One that begins when the one that runs has ended; all who ask meanwhile share it. */
   #next: Promise<void> | undefined;
@@ -138,6 +139,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
 
   /** Lists the backups of every vault anew. */
   async refreshBackups(): Promise<void> {
+    await Promise.all([...this.#vaults.values()].map(({ watcher }) => watcher.beforeListing()));
     const listing = ++this.#listings;
     const entries = this.#entries;
     await Promise.all(entries.map((entry) => this.#list(entry, listing)));
@@ -232,7 +234,8 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     const known = this.#vaults.get(folder);
     if (known !== undefined) return known.vault;
     const vault = openFolderVault(vaultOptions(folder, this.log));
-    this.#vaults.set(folder, { vault, watcher: vault.watch(() => void this.#vaultChanged()) });
+    const watcher = vault.watch((isUnlisted) => void this.#vaultChanged(isUnlisted));
+    this.#vaults.set(folder, { vault, watcher });
     return vault;
   }
 
@@ -253,8 +256,9 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     throw coreErrors.unknownBackup({ message: `There is no backup ${id} any more.` });
   }
 
-  async #vaultChanged(): Promise<void> {
-    await this.refreshBackups();
+  async #vaultChanged(isUnlisted: boolean): Promise<void> {
+    const hasFailed = this.#entries.some(({ vaultError }) => vaultError !== undefined);
+    if (isUnlisted || hasFailed) await this.refreshBackups();
     // A file that is still being copied in is looked at once it rests.
     clearTimeout(this.timer);
     this.timer = setTimeout(() => void this.#tidyVaults(), 3_000);

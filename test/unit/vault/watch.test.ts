@@ -56,6 +56,22 @@ describe('folder vault: watching', function () {
     assert.ok(await told(), 'a cluster that went');
   });
 
+  it('asks for no second listing after a backup, but for one after the next change', async () => {
+    await writeBackup(vault);
+    const reports: boolean[] = [];
+    const watched = openFolderVault({ folder, clock, settleMs: 0, debounceMs: 400, pollMs: 300 });
+    const watcher = watched.watch((isUnlisted) => reports.push(isUnlisted));
+    watch = watcher;
+    await watcher.beforeListing();
+    const { manifest } = await writeBackup(vault);
+    await watcher.beforeListing();
+    reports.length = 0;
+    await delay(900);
+    assert.deepEqual(new Set(reports), new Set([false]));
+    await vault.remove(manifest.id);
+    while (!reports.includes(true)) await delay(20);
+  });
+
   it('is quiet while a backup is written and while a lock beats', async () => {
     const lock = await vault.lock('prod', 'backup');
     const writer = await vault.create({ ...someManifest(), created: new Date(), ending: '.snap' });
