@@ -1,144 +1,55 @@
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { compare, countDifferences, total } from '../core/contents/compare';
-import type { Difference } from '../core/contents/compare';
-import type { Differences } from '../core/model';
 import { contentsErrors, notThere } from '../core/contents/errors';
 import { History } from '../core/contents/history';
-import type { Version } from '../core/contents/history';
 import { liveContents } from '../core/contents/liveContents';
 import { openReader } from '../core/contents/openReader';
 import { search } from '../core/contents/search';
-import type { Found, SearchQuery } from '../core/contents/search';
+import type { SearchQuery } from '../core/contents/search';
 import { searchFiles } from '../core/contents/searchFiles';
-import type { FilesLeft } from '../core/contents/searchFiles';
 import { share } from '../core/contents/share';
-import type { SharedThing } from '../core/contents/share';
+import { defined } from '../core/defined';
 import { coreErrors, fromErrorInfo, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
+import type { Differences } from '../core/model';
 import { policyBackup } from '../core/policy/policyBackup';
-import { isWhole } from '../core/retention/guards';
 import type {
-  Content,
   Contents,
   ContentsListQuery,
-  ContentsPage,
   ContentsQuery,
   DecryptionSecrets,
   RunContext,
   Scratch,
 } from '../core/ports';
-import { formatOf, openSource, withParts } from './parts';
+import { isWhole } from '../core/retention/guards';
+import { openFolderVault } from '../vault/folderVault';
+import { formatOf, openSource } from './parts';
 import type { SourceRef } from './parts';
-import type { Runtime } from './runtime';
 import { plainBytes } from './plainBytes';
 import { readThrough } from './readThrough';
-import type { ResolvedCluster } from './resolvedCluster';
+import type { Runtime } from './runtime';
 import { saveThings } from './saveThings';
-import { openScratch } from './state/scratch';
-import { openFolderVault } from '../vault/folderVault';
+import { scratchFiles } from './state/scratch';
 import { vaultOptions } from './vaultOptions';
-
-/** Looking into backups and clusters, thing by thing. One reading answers all questions. */
-export interface ContentsOperations {
-  /**
-   * @param p.damaged looks into a damaged backup as well, as far as it could be read
-   * @returns the session for further questions
-   * @throws what is wrong with a damaged backup, `core.unsupported`, `contents.noScratch`, and as `inspect`
-   */
-  contentsOpen(
-    p: { source: SourceRef; decryption: DecryptionSecrets; damaged?: boolean },
-    c: RunContext,
-  ): Promise<number>;
-  /** The same of what a cluster holds now. */
-  contentsOpenLive(p: { cluster: ResolvedCluster }, c: RunContext): Promise<number>;
-  contentsList(
-    p: ContentsListQuery & { session: number; path: string },
-    c: RunContext,
-  ): Promise<ContentsPage>;
-  /** One thing. @param secrets unmasked @throws `contents.notThere` */
-  contentsRead(
-    p: { session: number; path: string; secrets: boolean },
-    c: RunContext,
-  ): Promise<Content & { kind: string }>;
-  /** @returns `files`: bytes of files, for `contentsFindInFiles`; left out where there are none */
-  contentsFind(
-    p: SearchQuery & { session: number; text: string },
-    c: RunContext,
-  ): Promise<{ found: Found[]; next?: string; files?: number }>;
-  /** The same in what files hold, which takes reading the backup once more. */
-  contentsFindInFiles(
-    p: SearchQuery & { session: number; text: string },
-    c: RunContext,
-  ): Promise<{ found: Found[]; next?: string; left: FilesLeft }>;
-  /** What is other in `after` than in `before`: two sessions. `notCompared` as in `compare`. */
-  contentsCompare(
-    p: ContentsQuery & { before: number; after: number },
-    c: RunContext,
-  ): Promise<{ differences: Difference[]; notCompared: number; next?: string }>;
-  /** All below a folder as texts. @param p.secrets unmasked */
-  contentsShare(
-    p: ContentsQuery & { session: number; folder: string; secrets: boolean },
-    c: RunContext,
-  ): Promise<{ things: SharedThing[]; next?: string }>;
-  /**
-   * Writes a thing, or all below a folder, as files into a folder of this machine; nothing there is overwritten.
-   *
-   * @returns `left`: what is no file here, and why
-   */
-  contentsSave(
-    p: { session: number; path: string; into: string },
-    c: RunContext,
-  ): Promise<{ saved: number; left: { path: string; reason: string }[] }>;
-  /**
-   * All below a folder, as the system's own tool takes it in.
-   *
-   * @throws `core.unsupported` where it takes none of it
-   */
-  contentsExport(
-    p: ContentsQuery & { session: number; folder: string },
-    c: RunContext,
-  ): Promise<{ exported: object[]; next?: string }>;
-  /**
-   * One thing over all backups of a cluster that lie in a vault, the oldest version first.
-   *
-   * @param p.cluster name of its folder in the vault
-   * @param p.texts with the content of each version
-   * @returns `unread`: what kept a backup from being looked into, by its id
-   */
-  contentsHistory(
-    p: {
-      vault: string;
-      cluster: string;
-      path: string;
-      texts: boolean;
-      decryption: DecryptionSecrets;
-    },
-    c: RunContext,
-  ): Promise<{ versions: Version[]; unread: { id: string; error: ErrorInfo }[] }>;
-  /**
-   * How much each backup of a vault differs from the next one that is named, each read once.
-   *
-   * @param p.ids the newest first
-   * @returns one less than ids; undefined where one of the two could not be read
-   */
-  contentsChanges(
-    p: { vault: string; ids: readonly string[]; decryption: DecryptionSecrets },
-    c: RunContext,
-  ): Promise<(Differences | undefined)[]>;
-  contentsClose(p: { session: number }, c: RunContext): Promise<void>;
-}
 
 /** Longer ones are no texts that one compares. */
 const MOST_TEXT = 1 << 20;
+
+interface AtPath {
+  session: number;
+  path: string;
+}
+type InFolder = ContentsQuery & { session: number; folder: string };
+type Search = SearchQuery & { session: number; text: string };
 
 interface Session {
   contents: Contents;
   close: () => void;
 }
 
-/** Contents that were opened in one process; sessions live as long as it. */
-export function createContents({ options }: Runtime): ContentsOperations {
+/** Looks into backups and clusters. One reading answers all questions; a session lasts as long as its process. */
+export function createContents({ options, onCluster }: Runtime) {
   const sessions = new Map<number, Session>();
   // Processes come and go: an id of an ended one must not name another backup in the next.
   let lastSession = randomInt(2 ** 40);
@@ -151,15 +62,7 @@ export function createContents({ options }: Runtime): ContentsOperations {
     });
   };
   const open = async (read: (scratch: () => Scratch) => Promise<Contents>): Promise<Session> => {
-    const scratches: Scratch[] = [];
-    const close = (): void => {
-      for (const scratch of scratches.splice(0)) scratch.close();
-    };
-    const scratch = (): Scratch => {
-      const opened = openScratch(join(options.state, 'scratch'));
-      scratches.push(opened);
-      return opened;
-    };
+    const { scratch, close } = scratchFiles(join(options.state, 'scratch'));
     try {
       return { contents: await read(scratch), close };
     } catch (error) {
@@ -186,54 +89,82 @@ export function createContents({ options }: Runtime): ContentsOperations {
     return lastSession;
   };
   return {
-    contentsOpen: async ({ source, decryption, damaged }, context) =>
-      keep(await openBackup(source, decryption, context, damaged)),
+    /**
+     * @param p.damaged looks into a damaged backup as well, as far as it could be read
+     * @returns the session for further questions
+     * @throws what is wrong with a damaged backup, `core.unsupported`, `contents.noScratch`, and as `inspect`
+     */
+    contentsOpen: async (
+      {
+        source,
+        decryption,
+        damaged,
+      }: { source: SourceRef; decryption: DecryptionSecrets; damaged?: boolean },
+      context: RunContext,
+    ) => keep(await openBackup(source, decryption, context, damaged)),
 
-    contentsOpenLive: async ({ cluster }, context) =>
-      keep(
-        await open((scratch) =>
-          withParts(cluster, options, context.log, (parts) =>
-            liveContents(parts, scratch, context),
-          ),
-        ),
-      ),
+    /** The same of what a cluster holds now. */
+    contentsOpenLive: onCluster(async (parts, _, context) =>
+      keep(await open((scratch) => liveContents(parts, scratch, context))),
+    ),
 
     // eslint-disable-next-line @typescript-eslint/require-await -- what it throws has to reject
-    async contentsList({ session, path, ...query }) {
+    async contentsList({ session, path, ...query }: ContentsListQuery & AtPath, _: RunContext) {
       return find(session).list(path, query);
     },
 
-    async contentsRead({ session, path, secrets }) {
+    /** One thing. @param secrets unmasked @throws `contents.notThere` */
+    async contentsRead({ session, path, secrets }: AtPath & { secrets: boolean }, _: RunContext) {
       const thing = find(session).find(path);
       if (thing === undefined) throw notThere(path);
       return { kind: thing.kind, ...(await thing.content(secrets)) };
     },
 
-    async contentsFind({ session, text, ...query }, { signal }) {
+    /** @returns `files`: bytes of files, for `contentsFindInFiles`; left out where there are none */
+    async contentsFind({ session, text, ...query }: Search, { signal }: RunContext) {
       const contents = find(session);
       const found = await search(contents, text, query, signal);
-      return contents.files === undefined ? found : { ...found, files: contents.files.size };
+      return { ...found, ...defined({ files: contents.files?.size }) };
     },
 
-    async contentsFindInFiles({ session, text, ...query }, context) {
+    /** The same in what files hold, which takes reading the backup once more. */
+    async contentsFindInFiles({ session, text, ...query }: Search, context: RunContext) {
       return searchFiles(find(session), text, query, context);
     },
 
-    async contentsCompare({ before, after, ...query }, { signal }) {
+    /** What is other in `after` than in `before`: two sessions. `notCompared` as in `compare`. */
+    async contentsCompare(
+      p: ContentsQuery & { before: number; after: number },
+      { signal }: RunContext,
+    ) {
+      const { before, after, ...query } = p;
       return compare(find(before), find(after), query, signal);
     },
 
-    async contentsShare({ session, folder, ...query }, { signal }) {
+    /** All below a folder as texts. @param p.secrets unmasked */
+    async contentsShare(p: InFolder & { secrets: boolean }, { signal }: RunContext) {
+      const { session, folder, ...query } = p;
       return share(find(session), folder, query, signal);
     },
 
-    async contentsSave({ session, path, into }, context) {
+    /**
+     * Writes a thing, or all below a folder, as files into a folder of this machine; nothing there is overwritten.
+     *
+     * @returns `left`: what is no file here, and why
+     */
+    async contentsSave({ session, path, into }: AtPath & { into: string }, context: RunContext) {
       const result = await saveThings(find(session), path, into, context);
       if (result.saved + result.left.length === 0) throw notThere(path);
       return result;
     },
 
-    async contentsExport({ session, folder, from = folder, limit }, { signal }) {
+    /**
+     * All below a folder, as the system's own tool takes it in.
+     *
+     * @throws `core.unsupported` where it takes none of it
+     */
+    async contentsExport(p: InFolder, { signal }: RunContext) {
+      const { session, folder, from = folder, limit } = p;
       const exported: object[] = [];
       for await (const thing of find(session).walk(from)) {
         throwIfCancelled(signal);
@@ -250,7 +181,24 @@ export function createContents({ options }: Runtime): ContentsOperations {
       return { exported };
     },
 
-    async contentsHistory({ vault, cluster, path, texts, decryption }, context) {
+    /**
+     * One thing over all backups of a cluster that lie in a vault, the oldest version first.
+     *
+     * @param p.cluster name of its folder in the vault
+     * @param p.texts with the content of each version
+     * @returns `unread`: what kept a backup from being looked into, by its id
+     */
+    async contentsHistory(
+      p: {
+        vault: string;
+        cluster: string;
+        path: string;
+        texts: boolean;
+        decryption: DecryptionSecrets;
+      },
+      context: RunContext,
+    ) {
+      const { vault, cluster, path, texts, decryption } = p;
       const folder = openFolderVault(vaultOptions(vault, context.log));
       const present = (await folder.list(cluster)).filter(({ state }) => state === 'present');
       const backups = present.sort((a, b) => (a.manifest.created < b.manifest.created ? -1 : 1));
@@ -288,7 +236,17 @@ export function createContents({ options }: Runtime): ContentsOperations {
       });
     },
 
-    async contentsChanges({ vault, ids, decryption }, context) {
+    /**
+     * How much each backup of a vault differs from the next one that is named, each read once.
+     *
+     * @param p.ids the newest first
+     * @returns one less than ids; undefined where one of the two could not be read
+     */
+    async contentsChanges(
+      p: { vault: string; ids: readonly string[]; decryption: DecryptionSecrets },
+      context: RunContext,
+    ) {
+      const { vault, ids, decryption } = p;
       const changes: (Differences | undefined)[] = [];
       let after: Session | undefined;
       try {
@@ -314,7 +272,7 @@ export function createContents({ options }: Runtime): ContentsOperations {
       return changes;
     },
 
-    contentsClose({ session }) {
+    contentsClose({ session }: { session: number }, _: RunContext) {
       sessions.get(session)?.close();
       sessions.delete(session);
       return Promise.resolve();

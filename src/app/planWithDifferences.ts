@@ -12,7 +12,7 @@ import { isItemised } from '../core/ports';
 import type { Contents, PlainBytes, RunContext, Scratch } from '../core/ports';
 import { plainBytes } from './plainBytes';
 import { readThrough } from './readThrough';
-import { openScratch } from './state/scratch';
+import { scratchFiles } from './state/scratch';
 
 /**
  * A restore's plan; where the whole of a cluster is replaced that can be looked into, with what changes thing by thing.
@@ -42,12 +42,7 @@ export async function planWithDifferences(
       ...(comparedWith && { comparedWith }),
     };
   }
-  const scratches: Scratch[] = [];
-  const scratch = (): Scratch => {
-    const opened = openScratch(folder);
-    scratches.push(opened);
-    return opened;
-  };
+  const { scratch, close } = scratchFiles(folder);
   try {
     const reader = await format.reader(scratch(), reads(scratch));
     const reading = { ...parts, format: { ...format, checker: () => reader } };
@@ -70,7 +65,7 @@ export async function planWithDifferences(
     if (!isClusterBackupError(error) || error.code !== 'contents.noScratch') throw error;
     return await planRestore(source, parts, options, context);
   } finally {
-    for (const one of scratches) one.close();
+    close();
   }
 }
 

@@ -25,7 +25,6 @@ import type {
   Contents,
   DecryptionSecrets,
   RunContext,
-  Scratch,
   ScratchPlace,
   ScratchSystem,
   SystemDefinition,
@@ -41,7 +40,7 @@ import type { SourceRef } from './parts';
 import { plainBytes } from './plainBytes';
 import { readThrough } from './readThrough';
 import type { Runtime, Recorded } from './runtime';
-import { openScratch } from './state/scratch';
+import { scratchFiles } from './state/scratch';
 import { vaultOptions } from './vaultOptions';
 
 /** Stands in for the values of secrets, in base64: the engine of a rehearsal does not get the real ones. */
@@ -70,12 +69,7 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
     const notes: string[] = [];
     const restored: Record<string, number> = {};
     const count = (kind: string) => (restored[kind] = (restored[kind] ?? 0) + 1);
-    const scratches: Scratch[] = [];
-    const scratch = (): Scratch => {
-      const opened = openScratch(join(options.state, 'scratch'));
-      scratches.push(opened);
-      return opened;
-    };
+    const { scratch, close } = scratchFiles(join(options.state, 'scratch'));
     const start = await definition.scratch?.();
     try {
       context.progress({ phase: 'Reading the backup' });
@@ -148,7 +142,7 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
       }
       return { notes, restored };
     } finally {
-      for (const one of scratches) one.close();
+      close();
       await rm(folder, { recursive: true, force: true });
       log.debug(`The rehearsal ended at ${clock.now().toISOString()}.`);
     }

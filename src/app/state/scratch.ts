@@ -201,3 +201,18 @@ function notStored(folder: string, cause: unknown) {
     cause,
   });
 }
+
+/** Opens such files on demand, and closes them together. */
+export function scratchFiles(folder: string) {
+  const opened: Scratch[] = [];
+  return {
+    scratch: (): Scratch => {
+      const file = openScratch(folder);
+      opened.push(file);
+      return file;
+    },
+    close: (): void => {
+      for (const file of opened.splice(0)) file.close();
+    },
+  };
+}

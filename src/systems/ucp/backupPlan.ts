@@ -1,6 +1,7 @@
 import type { PlanLine } from '../../core/plan';
 import { info, warning, applying, blockerOf } from '../../core/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../core/ports';
+import { capitalised } from '../../text/figures';
 import { passphraseFor, hindranceLines } from './backup';
 import type { UcpConnections } from './connections';
 import { hostedLines } from './hostedCreate';
@@ -100,7 +101,7 @@ function managerLines(asked: string | undefined, on: Candidate, found: UcpManage
       warning(
         'ucp.unhealthy',
         `A backup of ${on.name} may fail or be incomplete`,
-        `${why.charAt(0).toUpperCase()}${why.slice(1)}.`,
+        `${capitalised(why)}.`,
       ),
   );
 }

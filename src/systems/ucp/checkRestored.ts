@@ -2,14 +2,8 @@ import type { RestoreCheck, RunContext, WholeRequest } from '../../core/ports';
 import { pauseFor } from '../shared/retry';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
-import {
-  controllerPort,
-  managersHealth,
-  reachManagers,
-  type ManagersHealth,
-} from './healthyManagers';
+import { managersHealth, reachManagers, type ManagersHealth } from './healthyManagers';
 import { pingWords } from './ping';
-import { authorities } from './trust';
 
 /** Milliseconds between two looks. */
 const PAUSE = 2000;
@@ -45,9 +39,8 @@ export async function untilHealthy(
   context: RunContext,
   facts?: Readonly<Record<string, unknown>>,
 ): Promise<ManagersHealth> {
-  const { apiCaFile, apiAddress, timeouts } = ucp.connection;
+  const { timeouts } = ucp.connection;
   const end = performance.now() + timeouts.healthy * 1000;
-  const port = controllerPort(apiAddress);
   for (;;) {
     // Asked anew each time: a restore may have made the swarm, and engines answer with errors meanwhile.
     const health = await look();
@@ -68,9 +61,7 @@ export async function untilHealthy(
 
   async function look(): Promise<ManagersHealth | { failure: unknown }> {
     try {
-      const { target, members } = await reachManagers(ucp, context);
-      const ca = await authorities({ apiCaFile, members, ...(facts && { facts }) }, context);
-      return await managersHealth({ target, members, port }, ca, context);
+      return await managersHealth(ucp, await reachManagers(ucp, context), context, facts);
     } catch (failure) {
       context.signal.throwIfAborted();
       return { failure };

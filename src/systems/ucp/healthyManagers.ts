@@ -1,7 +1,8 @@
 import * as z from 'zod';
+import { defined } from '../../core/defined';
 import type { RunContext } from '../../core/ports';
 import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
-import { nodesSchema, swarmSchema, type SwarmNode } from '../shared/docker/cluster/wire';
+import { swarmSchema, type SwarmNode } from '../shared/docker/cluster/wire';
 import { isStatus } from '../shared/docker/engine/errors';
 import { hasQuorum, listNodes } from '../shared/docker/recovery/survey';
 import type { UcpConnections } from './connections';
@@ -9,6 +10,7 @@ import { isInstalled, lookInstalled } from './installed';
 import { ping, type Pinged } from './ping';
 import { productImages, repositoryFor } from './productImages';
 import type { Membership, SwarmManager } from './restoreFacts';
+import { authorities } from './trust';
 
 /** Seconds; a manager that has lost its leader takes 20 to say so. */
 const PATIENCE = 25;
@@ -73,8 +75,6 @@ function nodesOf({ engine }: NodeEngine, signal: AbortSignal): Promise<SwarmNode
   return listNodes(engine, signal).catch(() => undefined);
 }
 
-/** Seconds; a manager that has lost its leader takes 20 to say so. */
-
 /** Where in a swarm an engine stands, and who its managers are. */
 export async function readMembership(
   { engine, state, manager, info }: NodeEngine,
@@ -91,7 +91,7 @@ export async function readMembership(
   try {
     const [swarm, nodes] = await Promise.all([
       engine.json('/swarm', { ...ask, purpose: 'describe its swarm' }, swarmSchema),
-      engine.json('/nodes', { ...ask, purpose: 'list its nodes' }, nodesSchema),
+      listNodes(engine, signal),
     ]);
     return {
       state: 'manager',
@@ -137,31 +137,23 @@ export interface ManagersHealth {
   left: { name: string; why: string }[];
 }
 
-/** The port of the controllers: the one of the entry's `apiAddress`, else 443. */
-export function controllerPort(apiAddress: string | undefined): number {
-  const port = apiAddress === undefined ? '' : new URL(apiAddress).port;
-  return port === '' ? PORT : Number(port);
-}
-
 /**
  * Asks every manager of the swarm that has the product on it whether it is healthy. Others join by themselves or are
  * joined anew (docker/docs ee/admin/restore/restore-ucp.md), and a machine that is down can't be healthy: they are told.
  *
- * @param target the engine that is asked for the managers, `members` those that are looked at
- * @param ca PEM of the authorities that count
+ * @param facts `SnapshotReport.facts` of what was restored, for its certificate authorities
  */
 export async function managersHealth(
-  { target, members, port }: { target: NodeEngine; members: readonly NodeEngine[]; port: number },
-  ca: readonly string[],
+  { connection }: UcpConnections,
+  { target, members }: ReachedManagers,
   context: Pick<RunContext, 'signal'>,
+  facts?: Readonly<Record<string, unknown>>,
 ): Promise<ManagersHealth> {
   const { signal } = context;
-  const ask = { signal, timeout: 25 };
-  const nodes = await target.engine.json(
-    '/nodes',
-    { ...ask, purpose: 'list its nodes' },
-    nodesSchema,
-  );
+  const { apiCaFile, apiAddress } = connection;
+  const ca = await authorities({ apiCaFile, members, ...defined({ facts }) }, context);
+  const port = Number((apiAddress && new URL(apiAddress).port) || PORT);
+  const nodes = await listNodes(target.engine, signal);
   const withProduct = await nodesWithProduct(target, members, context);
   const health: ManagersHealth = { expected: [], left: [] };
   await Promise.all(

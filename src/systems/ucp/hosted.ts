@@ -110,8 +110,7 @@ async function installedVersion(
     return (await lookInstalled(engine, context)).version ?? (await api.version(context.signal));
   } catch (error) {
     if (isCancellation(error)) throw error;
-    const reason = messageOf(error);
-    context.log.warn(`The version is not known: ${reason}`);
+    context.log.warn(`The version is not known: ${messageOf(error)}`);
     return undefined;
   }
 }

@@ -151,7 +151,7 @@ export function hostedLines(
         'ucp.anyManager',
         'You can’t choose a manager for backups over the HTTP API: the one that responds writes the backup',
       ),
-    ...lockLines(ucp, request, version),
+    lockLine(ucp, request, version),
     info(
       'ucp.staysThere',
       'The backup is written to a manager’s disk and stays there',
@@ -160,25 +160,23 @@ export function hostedLines(
   );
 }
 
-function lockLines(
+function lockLine(
   ucp: Pick<UcpConnections, 'connection'>,
   request: Pick<BackupRequest, 'encryption'>,
   version: UcpVersion,
-): PlanLine[] {
+): PlanLine | undefined {
   const { passphrase, why } = lockOf(ucp, request);
   if (passphrase === undefined) {
-    return [
-      warning(
-        'ucp.unencryptedThere',
-        'The file is stored unencrypted on the manager’s disk, and contains private keys',
-        `${why ?? ''}. To encrypt it, set "encryptedBy": "product" and configure a passphrase.`,
-      ),
-    ];
+    return warning(
+      'ucp.unencryptedThere',
+      'The file is stored unencrypted on the manager’s disk, and contains private keys',
+      `${why ?? ''}. To encrypt it, set "encryptedBy": "product" and configure a passphrase.`,
+    );
   }
   try {
     checkPassphrase(version, passphrase);
-    return [];
+    return undefined;
   } catch (error) {
-    return [blockerOf(error)];
+    return blockerOf(error);
   }
 }

@@ -63,8 +63,8 @@ export function nameOf({ Names }: ListedContainer): string {
 }
 
 /** Label on the controller that says which version is installed. */
-const VERSION_LABEL = 'com.docker.ucp.version';
-const CONTROLLER = 'ucp-controller';
+export const VERSION_LABEL = 'com.docker.ucp.version';
+export const CONTROLLER = 'ucp-controller';
 
 /** What there is of the product on some engines. */
 export interface Installed {
@@ -86,7 +86,7 @@ export function isBare({ containers, volumes }: Installed): boolean {
   return containers.length === 0 && volumes.length === 0;
 }
 
-const volumesSchema = z.looseObject({
+export const volumesSchema = z.looseObject({
   Volumes: z.array(z.looseObject({ Name: z.string() })).nullish(),
 });
 

@@ -107,8 +107,7 @@ export async function startParts(
       log.info(`Started ${name} on ${engine.where} again.`);
     } catch (error) {
       if (isStatus(error, 404)) continue;
-      const reason = messageOf(error);
-      problems.push(`${name} can't be started again yet: ${reason}`);
+      problems.push(`${name} can't be started again yet: ${messageOf(error)}`);
     }
   }
   return { started, problems };
@@ -220,10 +219,9 @@ async function finish(
     };
   } catch (error) {
     if (isCancellation(error)) throw error;
-    const reason = messageOf(error);
     return {
       done: [],
-      problems: [`Could not clean up after a ${command} on ${node}: ${reason}`],
+      problems: [`Could not clean up after a ${command} on ${node}: ${messageOf(error)}`],
     };
   }
 }

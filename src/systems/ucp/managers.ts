@@ -1,18 +1,14 @@
-import * as z from 'zod';
 import type { RunContext } from '../../core/ports';
+import { listText } from '../../text/figures';
+import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
+import { nodeNames, saysLeaderless } from '../shared/docker/cluster/nodes';
+import { nodesSchema, type SwarmNode } from '../shared/docker/cluster/wire';
 import { isOlder } from '../shared/docker/engine/apiText';
 import type { DockerEngine } from '../shared/docker/engine/engine';
-import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
-import { nodeSchema, type SwarmNode } from '../shared/docker/cluster/wire';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
-import { listedSchema, nameOf, type ListedContainer } from './installed';
-import { listText } from '../../text/figures';
-import { nodeNames, saysLeaderless } from '../shared/docker/cluster/nodes';
+import { listedSchema, nameOf, type ListedContainer, CONTROLLER, VERSION_LABEL } from './installed';
 
-/** The container that makes a manager one of UCP's, and its label with the version. */
-const CONTROLLER = 'ucp-controller';
-const VERSION_LABEL = 'com.docker.ucp.version';
 /** Seconds that a swarm without a leader may take to say so. */
 const LEADERLESS = 15;
 
@@ -163,7 +159,7 @@ async function readNodes(
   if (manager === undefined) return undefined;
   try {
     const request = { purpose: 'list its nodes', signal, timeout: LEADERLESS };
-    return await manager.engine.json('/nodes', request, z.array(nodeSchema));
+    return await manager.engine.json('/nodes', request, nodesSchema);
   } catch (error) {
     if (saysLeaderless(error)) return undefined;
     throw error;

@@ -3,48 +3,42 @@ import type { PlanLine, PlanQuestion } from '../../core/plan';
 import { blocker, warning, info } from '../../core/planLines';
 import { isAtLeast } from './productImages';
 import { hostAddress, isHostAddress, type RestoreFacts, type SwarmManager } from './restoreFacts';
+import type { Membership } from './restoreFacts';
 import { decideImage } from './restoreImage';
 
 /** Where it is restored: on a manager, or on an engine that becomes one. */
 export function membership(facts: RestoreFacts): PlanLine[] {
   const { node, swarm } = facts;
+  if (swarm.state === 'manager') return managers(node, swarm.managers);
+  return [swarm.state === 'none' ? newSwarm(facts) : notManager(node, swarm)];
+}
+
+function notManager(node: string, swarm: Exclude<Membership, { state: 'manager' | 'none' }>) {
   switch (swarm.state) {
-    case 'none':
-      return newSwarm(facts);
     case 'locked':
-      return [
-        blocker(
-          'ucp.locked',
-          `The engine of ${node} is locked`,
-          'Unlock it first: docker swarm unlock',
-        ),
-      ];
+      return blocker(
+        'ucp.locked',
+        `The engine of ${node} is locked`,
+        'Unlock it first: docker swarm unlock',
+      );
     case 'worker':
-      return [
-        blocker(
-          'ucp.worker',
-          `${node} is a worker of a swarm`,
-          'A restore runs on a manager, or on an engine that is not in a swarm. Configure the engine of a manager.',
-        ),
-      ];
+      return blocker(
+        'ucp.worker',
+        `${node} is a worker of a swarm`,
+        'A restore runs on a manager, or on an engine that is not in a swarm. Configure the engine of a manager.',
+      );
     case 'noQuorum':
-      return [
-        blocker(
-          'ucp.noQuorum',
-          `The swarm of ${node} has no quorum`,
-          'First recover the quorum with "Recover Cluster…", or with `recover` on the command line.',
-        ),
-      ];
+      return blocker(
+        'ucp.noQuorum',
+        `The swarm of ${node} has no quorum`,
+        'First recover the quorum with "Recover Cluster…", or with `recover` on the command line.',
+      );
     case 'pending':
-      return [
-        blocker(
-          'ucp.swarmPending',
-          `The engine of ${node} is in an unclear swarm state`,
-          `${swarm.error ?? 'It is joining a swarm, or failed to join.'} Wait, or leave: docker swarm leave --force`,
-        ),
-      ];
-    case 'manager':
-      return managers(node, swarm.managers);
+      return blocker(
+        'ucp.swarmPending',
+        `The engine of ${node} is in an unclear swarm state`,
+        `${swarm.error ?? 'It is joining a swarm, or failed to join.'} Wait, or leave: docker swarm leave --force`,
+      );
   }
 }
 
@@ -62,7 +56,7 @@ function hasOptions(facts: RestoreFacts): boolean {
   return version !== undefined && isAtLeast(version, 3, 2);
 }
 
-function newSwarm(facts: RestoreFacts): PlanLine[] {
+function newSwarm(facts: RestoreFacts): PlanLine {
   const { node, addresses } = facts;
   const answer = hostAddress(facts);
   const proposed = answer ?? addresses[0];
@@ -83,28 +77,24 @@ function newSwarm(facts: RestoreFacts): PlanLine[] {
         ? `"${port}" is not a port.`
         : undefined;
   if (bad !== undefined) {
-    return [{ severity: 'blocker', code: 'ucp.badAnswer', title: bad, questions }];
+    return { severity: 'blocker', code: 'ucp.badAnswer', title: bad, questions };
   }
   if (answer === undefined || !isHostAddress(answer)) {
-    return [
-      blocker(
-        'ucp.noSwarm',
-        `${node} is not in a swarm`,
-        answer === undefined
-          ? 'The restore creates a new swarm on it (docker swarm init). Enter the address at which other nodes can reach it.'
-          : `"${answer}" is neither an address nor the name of an interface.`,
-        { questions },
-      ),
-    ];
-  }
-  return [
-    warning(
-      'ucp.newSwarm',
-      `A new swarm is created on ${node}, with the address ${answer}`,
-      'UCP does this before the restore (docker swarm init).',
+    return blocker(
+      'ucp.noSwarm',
+      `${node} is not in a swarm`,
+      answer === undefined
+        ? 'The restore creates a new swarm on it (docker swarm init). Enter the address at which other nodes can reach it.'
+        : `"${answer}" is neither an address nor the name of an interface.`,
       { questions },
-    ),
-  ];
+    );
+  }
+  return warning(
+    'ucp.newSwarm',
+    `A new swarm is created on ${node}, with the address ${answer}`,
+    'UCP does this before the restore (docker swarm init).',
+    { questions },
+  );
 }
 
 function managers(node: string, all: readonly SwarmManager[]): PlanLine[] {

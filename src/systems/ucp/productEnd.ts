@@ -64,8 +64,7 @@ export class RunEnd {
       if (this.hasSecondPhase) await removeSecondPhase(engine);
     } catch (error) {
       clean = false;
-      const reason = messageOf(error);
-      this.log.warn(`The container "ucp" on ${node} could not be removed: ${reason}`);
+      this.log.warn(`The container "ucp" on ${node} could not be removed: ${messageOf(error)}`);
     }
     const { problems } = await startParts(engine, this.journal.entries, this.log);
     this.problems.push(...problems);

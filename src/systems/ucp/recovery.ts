@@ -1,45 +1,32 @@
-import * as z from 'zod';
 import type { RunContext } from '../../core/ports';
 import type { Recovery } from '../../core/recovery';
-import { nodeSchema } from '../shared/docker/cluster/wire';
 import { readRecovery, takeRecoveryStep } from '../shared/docker/recovery/recovery';
 import { recoveryErrors } from '../shared/docker/recovery/run';
+import { listNodes } from '../shared/docker/recovery/survey';
 import { untilHealthy } from './checkRestored';
 import type { UcpConnections } from './connections';
-import {
-  controllerPort,
-  managersHealth,
-  reachManagers,
-  type ReachedManagers,
-} from './healthyManagers';
+import { managersHealth, reachManagers, type ReachedManagers } from './healthyManagers';
 import { joinInstalled, lookInstalled } from './installed';
 import { productImages, repositoryFor, versionParts } from './productImages';
 import { joinSteps } from './recoverySteps';
-import { authorities } from './trust';
-import { uninstallProduct } from './uninstall';
 import type { ProductSeen } from './recoverySteps';
+import { uninstallProduct } from './uninstall';
 
 /** Looks at the product on every engine that answers. Changes nothing. */
 async function seeProduct(
   ucp: UcpConnections,
   context: RunContext,
 ): Promise<ReachedManagers & { seen: ProductSeen }> {
-  const { image, apiCaFile, apiAddress } = ucp.connection;
+  const { image } = ucp.connection;
   context.progress({ phase: 'Checking UCP' });
   const managers = await reachManagers(ucp, context);
   const { target, members } = managers;
   const { engine } = target;
-  const ca = await authorities({ apiCaFile, members }, context);
   const images = await productImages(engine, (version) => repositoryFor(version, image), context);
   // What lies on a machine that is out of the swarm is no matter of an uninstallation.
   const installed = await Promise.all(members.map((one) => lookInstalled(one.engine, context)));
-  const port = controllerPort(apiAddress);
-  const health = await managersHealth({ target, members, port }, ca, context);
-  const nodes = await engine.json(
-    '/nodes',
-    { purpose: 'list its nodes', signal: context.signal, timeout: 25 },
-    z.array(nodeSchema),
-  );
+  const health = await managersHealth(ucp, managers, context);
+  const nodes = await listNodes(engine, context.signal);
   const seen = {
     node: target.node,
     instance: target.clusterId ?? '',

@@ -1,5 +1,5 @@
 import type { PlanLine } from '../../core/plan';
-import { blocker, warning, info } from '../../core/planLines';
+import { blocker, warning, info, applying } from '../../core/planLines';
 import { productName } from './archive/layout';
 import { isBare } from './installed';
 import { membership } from './membershipLines';
@@ -14,21 +14,21 @@ import {
   type RestoreFacts,
 } from './restoreFacts';
 import { decideImage } from './restoreImage';
-import { installedLines } from './uninstall';
+import { installedLine } from './uninstall';
 
 /** The lines of the plan, from what is known and was answered, and from nothing else. */
 export function planLines(facts: RestoreFacts): PlanLine[] {
-  return [
+  return applying(
     ...decideImage(facts).lines,
     ...membership(facts),
-    ...installedLines(facts),
-    ...autolock(facts),
-    ...instance(facts),
+    installedLine(facts),
+    autolock(facts),
+    instance(facts),
     ...certificateNames(facts),
-    ...rule(facts),
-    ...minimums(facts),
+    rule(facts),
+    minimums(facts),
     notRestored(),
-  ];
+  );
 }
 
 /** Why nothing of the present state can be kept; undefined where it can. */
@@ -40,62 +40,52 @@ export function noSafetyBackup({ installed }: RestoreFacts): string | undefined 
   return undefined;
 }
 
-function autolock({ swarm, unlockKey }: RestoreFacts): PlanLine[] {
-  if (swarm.state !== 'manager' || !swarm.autolock) return [];
+function autolock({ swarm, unlockKey }: RestoreFacts): PlanLine | undefined {
+  if (swarm.state !== 'manager' || !swarm.autolock) return undefined;
   const isGiven = unlockKey !== undefined;
   const asks = { id: UNLOCK_KEY, title: 'Unlock key of the swarm (SWMKEY-1-…)', given: isGiven };
   if (!isGiven || !isUnlockKey(unlockKey)) {
-    return [
-      blocker(
-        'ucp.autolock',
-        isGiven ? 'This is not an unlock key' : 'Autolock is on: enter the unlock key of the swarm',
-        (isGiven ? 'It must start with SWMKEY-1-. ' : 'UCP can’t restore without it. ') +
-          'To show it, run docker swarm unlock-key on a manager.',
-        { asks },
-      ),
-    ];
-  }
-  return [
-    warning(
-      'ucp.unlockKeyShown',
-      'The unlock key is visible in a command line during the restore',
-      'UCP accepts it only this way, so anyone with access to that engine can see it with docker inspect. Rotate it ' +
-        'afterwards: docker swarm unlock-key --rotate',
+    return blocker(
+      'ucp.autolock',
+      isGiven ? 'This is not an unlock key' : 'Autolock is on: enter the unlock key of the swarm',
+      (isGiven ? 'It must start with SWMKEY-1-. ' : 'UCP can’t restore without it. ') +
+        'To show it, run docker swarm unlock-key on a manager.',
       { asks },
-    ),
-  ];
+    );
+  }
+  return warning(
+    'ucp.unlockKeyShown',
+    'The unlock key is visible in a command line during the restore',
+    'UCP accepts it only this way, so anyone with access to that engine can see it with docker inspect. Rotate it ' +
+      'afterwards: docker swarm unlock-key --rotate',
+    { asks },
+  );
 }
 
-function instance({ backup, swarm }: RestoreFacts): PlanLine[] {
+function instance({ backup, swarm }: RestoreFacts): PlanLine {
   const bundles =
     'Its root CA is not restored. Administrators must download their client bundles again, and other users may have to, ' +
     'too.';
   const source = backup.instance;
   if (swarm.state === 'manager' && source !== undefined && source === swarm.id) {
-    return [
-      info(
-        'ucp.sameSwarm',
-        'The backup was made on this swarm',
-        'Client bundles that were valid then are valid again.',
-      ),
-    ];
+    return info(
+      'ucp.sameSwarm',
+      'The backup was made on this swarm',
+      'Client bundles that were valid then are valid again.',
+    );
   }
   if (source === undefined && swarm.state === 'manager') {
-    return [
-      warning(
-        'ucp.swarmUnknown',
-        'It is not known whether the backup was made on this swarm',
-        `If it was made on another swarm: ${bundles}`,
-      ),
-    ];
+    return warning(
+      'ucp.swarmUnknown',
+      'It is not known whether the backup was made on this swarm',
+      `If it was made on another swarm: ${bundles}`,
+    );
   }
-  return [
-    warning(
-      'ucp.otherSwarm',
-      'Client bundles stop working: the backup was made on another swarm',
-      bundles,
-    ),
-  ];
+  return warning(
+    'ucp.otherSwarm',
+    'Client bundles stop working: the backup was made on another swarm',
+    bundles,
+  );
 }
 
 /** Addresses that the certificate of the controllers has to name and does not. */
@@ -162,53 +152,47 @@ function certificateNames(facts: RestoreFacts): PlanLine[] {
   ];
 }
 
-function rule({ backup }: RestoreFacts): PlanLine[] {
-  if (backup.rule === undefined) return [];
+function rule({ backup }: RestoreFacts): PlanLine | undefined {
+  if (backup.rule === undefined) return undefined;
   const { version } = backup;
   const older = backup.rule === 'older';
   // What it looks like is not what the manifest says.
   if (version !== undefined && older === isAtLeast(version, 3, 2)) {
-    return [
-      warning(
-        'ucp.ruleDiffers',
-        `The archive looks like one of ${older ? 'UCP up to 3.1' : 'UCP 3.2 or later'}, but its manifest says ${version}`,
-        'Check that this is the right file.',
-      ),
-    ];
+    return warning(
+      'ucp.ruleDiffers',
+      `The archive looks like one of ${older ? 'UCP up to 3.1' : 'UCP 3.2 or later'}, but its manifest says ${version}`,
+      'Check that this is the right file.',
+    );
   }
-  return [
-    info(
-      'ucp.sound',
-      `The backup meets the vendor’s rule for valid backups of ${older ? 'UCP up to 3.1' : `${productName(version)} from 3.2 on`}`,
-    ),
-  ];
+  return info(
+    'ucp.sound',
+    `The backup meets the vendor’s rule for valid backups of ${older ? 'UCP up to 3.1' : `${productName(version)} from 3.2 on`}`,
+  );
 }
 
 /** Asked for by whoever rehearses on a small machine: the product refuses there (`--force-minimums`, from 3.2 on). */
-function minimums(facts: RestoreFacts): PlanLine[] {
+function minimums(facts: RestoreFacts): PlanLine | undefined {
   const version = decideImage(facts).image?.version;
-  if (version === undefined || !isAtLeast(version, 3, 2)) return [];
+  if (version === undefined || !isAtLeast(version, 3, 2)) return undefined;
   const isIgnored = forcesMinimums(facts);
-  return [
-    {
-      severity: isIgnored ? 'warning' : 'info',
-      code: 'ucp.minimums',
-      title: isIgnored
-        ? 'The vendor’s minimum requirements for memory and disk are ignored'
-        : 'UCP refuses a machine below the vendor’s minimum memory and disk',
-      questions: [
-        {
-          answer: 'minimums',
-          title: 'Minimum requirements',
-          value: isIgnored ? 'ignore' : 'ask',
-          options: [
-            { value: 'ask', label: 'Check them' },
-            { value: 'ignore', label: 'Ignore them (--force-minimums)' },
-          ],
-        },
-      ],
-    },
-  ];
+  return {
+    severity: isIgnored ? 'warning' : 'info',
+    code: 'ucp.minimums',
+    title: isIgnored
+      ? 'The vendor’s minimum requirements for memory and disk are ignored'
+      : 'UCP refuses a machine below the vendor’s minimum memory and disk',
+    questions: [
+      {
+        answer: 'minimums',
+        title: 'Minimum requirements',
+        value: isIgnored ? 'ignore' : 'ask',
+        options: [
+          { value: 'ask', label: 'Check them' },
+          { value: 'ignore', label: 'Ignore them (--force-minimums)' },
+        ],
+      },
+    ],
+  };
 }
 
 function notRestored(): PlanLine {

@@ -1,10 +1,11 @@
-import * as z from 'zod';
 import { defined } from '../../core/defined';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type { RunContext } from '../../core/ports';
+import { capitalised } from '../../text/figures';
 import { swarmHealth } from '../shared/docker/cluster/nodes';
 import type { UcpConnections } from './connections';
 import { ucp } from './definition';
+import { volumesSchema } from './installed';
 import { candidates, hindrance, readManagers, type UcpManagers } from './managers';
 import { versionOf } from './versions';
 
@@ -28,7 +29,7 @@ export async function readStatus(
     ...(swarm.reason === undefined ? [] : [swarm.reason]),
     ...(version === undefined
       ? [`UCP is not installed on ${reached.main.node}.`]
-      : ill.map((reason) => `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`)),
+      : ill.map((reason) => `${capitalised(reason)}.`)),
   ];
   const isHealthy = swarm.health === 'healthy' && reasons.length === 0;
   const voters = new Set(nodes?.filter((n) => n.ManagerStatus !== undefined).map(({ ID }) => ID));
@@ -78,10 +79,6 @@ export async function countInventory(
     },
   };
 }
-
-const volumesSchema = z.looseObject({
-  Volumes: z.array(z.looseObject({ Name: z.string() })).nullish(),
-});
 
 function takesAll(version: string | undefined): boolean {
   try {

@@ -2,12 +2,12 @@ import * as z from 'zod';
 import { decodeText } from '../../core/config/textFile';
 import type { RunContext } from '../../core/ports';
 import { readSmallFile, whyUnreadable } from '../../vault/smallFile';
+import type { NodeEngine } from '../shared/docker/cluster/engines';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { onlyFile } from '../shared/docker/engine/onlyFile';
-import type { NodeEngine } from '../shared/docker/cluster/engines';
 import { ucpErrors } from './errors';
+import { CONTROLLER } from './installed';
 
-const CONTROLLER = 'ucp-controller';
 const VOLUME = 'ucp-controller-server-certs';
 /** A file of certificates is far smaller. */
 const MAX_BYTES = 256 << 10;

@@ -55,10 +55,10 @@ function networkPluginQuestion(version: string, { answers }: Facts): PlanQuestio
 }
 
 /** What is still there of the product. */
-export function installedLines(facts: Facts): PlanLine[] {
+export function installedLine(facts: Facts): PlanLine {
   const { installed, images, repositoryOf, uninstallLimit, swarm } = facts;
   if (isBare(installed)) {
-    return [info('ucp.notInstalled', 'UCP is not installed')];
+    return info('ucp.notInstalled', 'UCP is not installed');
   }
   const version = uninstallVersion(facts);
   const name = `${productName(installed.version ?? version)}${installed.version === undefined ? '' : ` ${installed.version}`}`;
@@ -71,49 +71,41 @@ export function installedLines(facts: Facts): PlanLine[] {
   if (can && isUninstallChosen(facts)) {
     const reference = `${repositoryOf(version) ?? 'docker/ucp'}:${version}`;
     if (!images.some((image) => image.reference === reference)) {
-      return [
-        blocker(
-          'ucp.imageMissing',
-          `The image ${reference}, needed to uninstall, is not on the engine`,
-          `On that machine: docker pull ${reference}`,
-          { questions },
-        ),
-      ];
+      return blocker(
+        'ucp.imageMissing',
+        `The image ${reference}, needed to uninstall, is not on the engine`,
+        `On that machine: docker pull ${reference}`,
+        { questions },
+      );
     }
-    return [
-      warning(
-        'ucp.uninstall',
-        `${name} is uninstalled before the restore`,
-        `${UNINSTALL_TELLS} If this takes more than ${uninstallLimit} seconds, it stops, and nothing is restored. The safety ` +
-          'backup is made before that, if possible.',
-        { destructive: true, questions: [...questions, ...networkPluginQuestion(version, facts)] },
-      ),
-    ];
+    return warning(
+      'ucp.uninstall',
+      `${name} is uninstalled before the restore`,
+      `${UNINSTALL_TELLS} If this takes more than ${uninstallLimit} seconds, it stops, and nothing is restored. The safety ` +
+        'backup is made before that, if possible.',
+      { destructive: true, questions: [...questions, ...networkPluginQuestion(version, facts)] },
+    );
   }
   if (!isInstalled(installed)) {
-    return [
-      warning(
-        'ucp.remains',
-        `Volumes of an earlier ${name} still exist: ${installed.volumes.join(', ')}`,
-        'UCP may refuse to overwrite them.',
-        { questions },
-      ),
-    ];
-  }
-  return [
-    blocker(
-      'ucp.installed',
-      installed.version === undefined
-        ? 'Parts of UCP are still installed'
-        : `${name} is still installed`,
-      can
-        ? `A restore needs a swarm without UCP. ${UNINSTALL_TELLS}`
-        : swarm.state === 'manager'
-          ? 'A restore needs a swarm without UCP, but the version needed to uninstall it is not known yet.'
-          : 'A restore needs an engine without UCP, which can be uninstalled only from a manager. Remove its containers by hand.',
+    return warning(
+      'ucp.remains',
+      `Volumes of an earlier ${name} still exist: ${installed.volumes.join(', ')}`,
+      'UCP may refuse to overwrite them.',
       { questions },
-    ),
-  ];
+    );
+  }
+  return blocker(
+    'ucp.installed',
+    installed.version === undefined
+      ? 'Parts of UCP are still installed'
+      : `${name} is still installed`,
+    can
+      ? `A restore needs a swarm without UCP. ${UNINSTALL_TELLS}`
+      : swarm.state === 'manager'
+        ? 'A restore needs a swarm without UCP, but the version needed to uninstall it is not known yet.'
+        : 'A restore needs an engine without UCP, which can be uninstalled only from a manager. Remove its containers by hand.',
+    { questions },
+  );
 }
 
 /** What the product prints when its own wait of about two minutes is over (Mirantis/launchpad, uninstall_mke.go). */

@@ -1,11 +1,11 @@
 import { unlessCancelled } from '../../core/errors';
 import type { PlanLine } from '../../core/plan';
-import { warning, info } from '../../core/planLines';
+import { warning, info, applying } from '../../core/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../core/ports';
 import type { UpsunApi } from './api';
 import type { UpsunConnections } from './connection';
 import { described, environmentOf, readOffering, shownOf, lacksOffer } from './environments';
-import { stateLines } from './lines';
+import { stateLine } from './lines';
 import { forecast, quotaLine } from './quota';
 import type { Environment, Kept } from './wire';
 
@@ -41,8 +41,8 @@ export async function planUpsunBackup(
   ]);
   const { shown } = shownOf(all, upsun.connection.environments);
   return {
-    items: [
-      ...stateLines(environment, request.answers, 'backed up'),
+    items: applying(
+      stateLine(environment, request.answers, 'backed up'),
       modeLine(request.mode, environment),
       quota,
       info(
@@ -51,7 +51,7 @@ export async function planUpsunBackup(
         // As users found (platformsh/platformsh-docs#3529).
         `It contains the code and data of ${environment.id}. It is deleted with the environment, or earlier if it expires, somebody deletes it or a newer backup replaces it.`,
       ),
-    ],
+    ),
     on: environment.id,
     candidates: shown.map((each) => ({ name: each.id, description: described(each) })),
   };

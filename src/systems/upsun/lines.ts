@@ -15,30 +15,26 @@ export const YES_NO = [
  * @param answers to the questions of an earlier plan
  * @param purpose "backed up", "restored to"
  */
-export function stateLines(
+export function stateLine(
   environment: Environment,
   answers: Readonly<Record<string, string>> | undefined,
   purpose: 'backed up' | 'restored to',
-): PlanLine[] {
+): PlanLine | undefined {
   const { id, status } = environment;
-  if (!isActive(environment)) return [inactiveLine(environment, answers, purpose)];
+  if (!isActive(environment)) return inactiveLine(environment, answers, purpose);
   if (isBusy(environment)) {
-    return [
-      warning(
-        'upsun.waits',
-        `Another activity is running on ${id}: this operation waits until it ends`,
-        `The platform runs one activity at a time on an environment, and reports the state "${status ?? 'dirty'}".`,
-      ),
-    ];
+    return warning(
+      'upsun.waits',
+      `Another activity is running on ${id}: this operation waits until it ends`,
+      `The platform runs one activity at a time on an environment, and reports the state "${status ?? 'dirty'}".`,
+    );
   }
-  if (purpose === 'restored to' || offers(environment, 'backup')) return [];
-  return [
-    blocker(
-      'upsun.notOffered',
-      `The platform does not allow a backup of ${id}`,
-      `The environment is active and idle, so the user of the API token lacks a role: admin for environments of ${environment.type === undefined ? 'its type' : `type ${environment.type}`}.`,
-    ),
-  ];
+  if (purpose === 'restored to' || offers(environment, 'backup')) return undefined;
+  return blocker(
+    'upsun.notOffered',
+    `The platform does not allow a backup of ${id}`,
+    `The environment is active and idle, so the user of the API token lacks a role: admin for environments of ${environment.type === undefined ? 'its type' : `type ${environment.type}`}.`,
+  );
 }
 
 function inactiveLine(

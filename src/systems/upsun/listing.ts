@@ -1,14 +1,14 @@
 import pLimit from 'p-limit';
-import { isCancellation, messageOf } from '../../core/errors';
+import { isCancellation, unlessCancelled } from '../../core/errors';
 import type { HostedBackup, HostedListing } from '../../core/model';
 import type { RunContext } from '../../core/ports';
-import type { UpsunApi } from './api';
 import { backupRow, newestFirst, runningRow } from './backupRows';
 import type { UpsunConnections } from './connection';
 import { shownOf } from './environments';
 import type { Environment, UpsunActivity, UpsunBackup } from './wire';
 
 const RUNNING = ['pending', 'scheduled', 'in_progress'];
+const isRunning = ({ state }: UpsunActivity) => RUNNING.includes(state);
 /** Without a number the list is a short one. */
 const MOST = 100;
 export const BACKUP = 'environment.backup';
@@ -72,12 +72,15 @@ export async function listBackups(
   context: RunContext,
 ): Promise<HostedListing> {
   const api = await upsun.api();
+  const filter = { types: [BACKUP, RESTORE], states: RUNNING, count: MOST };
   const [holdings, running] = await Promise.all([
     readHoldings(upsun, context),
-    readRunning(api, context.signal),
+    api
+      .activities(filter, context.signal)
+      .catch(unlessCancelled((why) => `Backups in progress are not shown: ${why}`)),
   ]);
   const { environments, backups, warnings } = holdings;
-  const activities = Array.isArray(running) ? running : [];
+  const activities = Array.isArray(running) ? running.filter(isRunning) : [];
   const shown = new Set(environments.map(({ id }) => id));
   const rows = environments.flatMap((environment) =>
     (backups.get(environment.id) ?? []).map((backup) =>
@@ -95,18 +98,6 @@ export async function listBackups(
     backups: newestFirst([...made, ...rows]),
     warnings: [...warnings, ...(Array.isArray(running) ? [] : [running])],
   };
-}
-
-/** Backups and restores that are under way; else why that is not known. */
-async function readRunning(api: UpsunApi, signal: AbortSignal): Promise<UpsunActivity[] | string> {
-  try {
-    const types = [BACKUP, RESTORE];
-    const activities = await api.activities({ types, states: RUNNING, count: MOST }, signal);
-    return activities.filter(({ state }) => RUNNING.includes(state));
-  } catch (error) {
-    if (isCancellation(error)) throw error;
-    return `Backups in progress are not shown: ${messageOf(error)}`;
-  }
 }
 
 function restoreOf(activities: readonly UpsunActivity[], id: string): UpsunActivity | undefined {

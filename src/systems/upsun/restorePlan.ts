@@ -9,7 +9,7 @@ import type { UpsunConnections } from './connection';
 import { isActive, readOffering, lacksOffer } from './environments';
 import { findBackup } from './findBackup';
 import type { FoundBackup } from './findBackup';
-import { stateLines } from './lines';
+import { stateLine } from './lines';
 import { forecast, limitsText, mayGo, named, quotaLine } from './quota';
 import { badAnswers, codeLines, targetLines, targetOf } from './restoreAnswers';
 import type { RestoreTarget } from './restoreAnswers';
@@ -41,6 +41,7 @@ export async function planUpsunRestore(
     target.existing = await readOffering(api, target.existing.id, signal);
   }
   const safety = await safetyOf(api, target, found, kept, signal);
+  const { existing } = target;
   const can = restorable(backup);
   const isMade = safetyBackup && safety.why === undefined;
   return {
@@ -50,14 +51,10 @@ export async function planUpsunRestore(
         blocker('upsun.notRestorable', `The backup ${backup.id} can't be restored`, can),
       ...targetLines(target, answers, own, all),
       ...badAnswers(answers),
-      ...(target.existing === undefined
-        ? newLines(target)
-        : [
-            ...stateLines(target.existing, answers, 'restored to'),
-            replacedLine(found, target.existing, answers['code'] !== 'no'),
-          ]),
+      existing === undefined ? costLine(target) : stateLine(existing, answers, 'restored to'),
+      existing && replacedLine(found, existing, answers['code'] !== 'no'),
       ...codeLines(backup, answers, kept?.sizing_api_enabled === true),
-      ...remoteLines(target, all),
+      remoteLine(target, all),
       ...(isMade ? safety.items : []),
     ),
     ...(target.id !== undefined && { safety: { mode: CONSISTENT, on: target.id } }),
@@ -66,15 +63,13 @@ export async function planUpsunRestore(
 }
 
 /** Resources are paid for by what is used (upsun.com/pricing); fixed plans have room for so many environments. */
-function newLines({ id }: RestoreTarget): PlanLine[] {
-  if (id === undefined) return [];
-  return [
-    warning(
-      'upsun.costs',
-      `${id} is a new environment, and may cost money until it is deleted`,
-      'It uses resources of the project, like every other environment.',
-    ),
-  ];
+function costLine({ id }: RestoreTarget): PlanLine | undefined {
+  if (id === undefined) return undefined;
+  return warning(
+    'upsun.costs',
+    `${id} is a new environment, and may cost money until it is deleted`,
+    'It uses resources of the project, like every other environment.',
+  );
 }
 
 function replacedLine(
@@ -93,17 +88,18 @@ function replacedLine(
 }
 
 /** An environment that no branch of a source integration stands behind is deleted by the platform at once. */
-function remoteLines({ id, existing }: RestoreTarget, all: readonly Environment[]): PlanLine[] {
+function remoteLine(
+  { id, existing }: RestoreTarget,
+  all: readonly Environment[],
+): PlanLine | undefined {
   const hasRemote = ({ has_remote: remote }: Environment) => remote === true;
-  if (id === undefined || !all.some(hasRemote)) return [];
-  if (existing !== undefined && hasRemote(existing)) return [];
-  return [
-    warning(
-      'upsun.noBranch',
-      `The project uses an external repository, which has no branch ${id}`,
-      'With a source integration (GitHub, GitLab, Bitbucket), the platform immediately deletes an environment without a branch. First push a branch with this name.',
-    ),
-  ];
+  if (id === undefined || !all.some(hasRemote)) return undefined;
+  if (existing !== undefined && hasRemote(existing)) return undefined;
+  return warning(
+    'upsun.noBranch',
+    `The project uses an external repository, which has no branch ${id}`,
+    'With a source integration (GitHub, GitLab, Bitbucket), the platform immediately deletes an environment without a branch. First push a branch with this name.',
+  );
 }
 
 /** Whether the target can be backed up before, and what goes for it; else why not. */
