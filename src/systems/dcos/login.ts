@@ -2,7 +2,7 @@ import { sign } from 'node:crypto';
 import * as z from 'zod';
 import { defined } from '../../core/defined';
 import type { HttpSettings } from '../shared/http';
-import { postLogin } from '../shared/jsonApi';
+import { parseJson, postLogin } from '../shared/jsonApi';
 import type { ApiErrors } from '../shared/jsonApi';
 import { sharedTokens, TokenKeeper } from '../shared/tokens';
 import type { Token } from '../shared/tokens';
@@ -84,12 +84,9 @@ export function loginToken(uid: string, pem: string, now: number): string {
 
 /** When a token expires, in milliseconds since 1970; undefined if it does not say. */
 export function expiryOf(token: string): number | undefined {
-  try {
-    const claims = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString();
-    return z.object({ exp: z.number() }).parse(JSON.parse(claims)).exp * 1000;
-  } catch {
-    return undefined;
-  }
+  const claims = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString();
+  const parsed = parseJson(claims, z.object({ exp: z.number() }));
+  return parsed && parsed.exp * 1000;
 }
 
 /** Who we are. Holds secrets: never logged. */

@@ -2,9 +2,10 @@ import type { RunContext } from '../../core/ports';
 import { listText } from '../../text/figures';
 import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
 import { nodeNames, saysLeaderless } from '../shared/docker/cluster/nodes';
-import { nodesSchema, type SwarmNode } from '../shared/docker/cluster/wire';
+import type { SwarmNode } from '../shared/docker/cluster/wire';
 import { isOlder } from '../shared/docker/engine/apiText';
 import type { DockerEngine } from '../shared/docker/engine/engine';
+import { listNodes } from '../shared/docker/recovery/survey';
 import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
 import { listedSchema, nameOf, type ListedContainer, CONTROLLER, VERSION_LABEL } from './installed';
@@ -158,8 +159,7 @@ async function readNodes(
 ): Promise<SwarmNode[] | undefined> {
   if (manager === undefined) return undefined;
   try {
-    const request = { purpose: 'list its nodes', signal, timeout: LEADERLESS };
-    return await manager.engine.json('/nodes', request, nodesSchema);
+    return await listNodes(manager.engine, signal, LEADERLESS);
   } catch (error) {
     if (saysLeaderless(error)) return undefined;
     throw error;

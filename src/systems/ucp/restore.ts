@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { defined } from '../../core/defined';
-import { coreErrors, isClusterBackupError, messageOf } from '../../core/errors';
+import { coreErrors, hasCode, messageOf } from '../../core/errors';
 import type { RunContext, WholePlan, WholeRequest } from '../../core/ports';
 import { counted } from '../../text/figures';
 import type { NodeEngine } from '../shared/docker/cluster/engines';
@@ -204,9 +204,8 @@ async function explained(
   const left = await whatIsLeft(before);
   const uninstalled = before.uninstalled ? ' The previous installation has been uninstalled.' : '';
   if (left === '') {
-    const code = isClusterBackupError(error) ? error.code : '';
-    const isSilent = code === 'ucp.silent';
-    const isProduct = isSilent || code === 'ucp.failed';
+    const isSilent = hasCode(error, 'ucp.silent');
+    const isProduct = isSilent || hasCode(error, 'ucp.failed');
     if (cancelled) {
       return coreErrors.cancelled({ message: `Cancelled; nothing was restored.${uninstalled}` });
     }
