@@ -193,12 +193,9 @@ async function writeLate(outputs) {
   }
 }
 
-/** One browser bundle a screen: src/webview/<screen>/main.ts becomes dist/webview/<screen>.js and .css. */
+/** One browser bundle a screen: src/webview/<screen>/main.tsx becomes dist/webview/<screen>.js and .css. */
 async function webviewBundle() {
-  const screens = [
-    ...(await filesIn('src/webview', 'main.ts')),
-    ...(await filesIn('src/webview', 'main.tsx')),
-  ].filter((f) => posix.dirname(posix.dirname(f)) === 'src/webview');
+  const screens = await filesIn('src/webview', 'main.tsx');
   await runOrWatch({
     absWorkingDir: root,
     entryPoints: Object.fromEntries(screens.map((f) => [posix.basename(posix.dirname(f)), f])),

@@ -1,5 +1,6 @@
 import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
+import { noCycle } from './eslint.cycles.mjs';
 
 const impatient = [
   {
@@ -68,6 +69,11 @@ export default tseslint.config(
       'no-console': 'error',
       eqeqeq: 'error',
     },
+  },
+  {
+    files: ['src/**/*.{ts,tsx}'],
+    plugins: { local: { rules: { 'no-cycle': noCycle } } },
+    rules: { 'local/no-cycle': 'error' },
   },
   { files: ['src/core/**/*.ts'], rules: restrict([editor, network, outward, heavy]) },
   {

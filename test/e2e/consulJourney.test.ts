@@ -87,7 +87,7 @@ describe('A person with a Consul cluster', function () {
     const question = await workbench.dialogText();
     assert.match(question, /Replace everything in cluster "prod"\?/);
     await workbench.answerDialog('Restore prod');
-    const told = await (await workbench.notification('Restored prod')).innerText();
+    const told = await (await workbench.notification('Restored "prod"')).innerText();
     assert.match(told, /matches the snapshot: .*KVS 40/);
     assert.equal((await consul.request('GET', '/v1/kv/late')).status, 404);
     await workbench.row(VIEW, 'Before a restore');

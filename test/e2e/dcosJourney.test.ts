@@ -138,9 +138,9 @@ describe('A person with DC/OS Enterprise', function () {
     await workbench.answerDialog('Restore prod');
     await workbench.notification(/STATUS_RESTORING/);
     dcos.hold(undefined);
-    const told = await workbench.notification('Restored before-change', 90_000);
-    assert.match(await told.innerText(), /platform as before-restore/);
-    await page.getByRole('heading', { name: 'Restored' }).waitFor();
+    const told = await workbench.notification('Restored "prod" from before-change', 90_000);
+    assert.match(await told.innerText(), /safety backup before-restore.* on the platform/);
+    await page.getByRole('heading', { name: 'Restored', exact: true }).waitFor();
     await workbench.row(VIEW, /^before-restore.*ready/);
     const web = dcos.groups.groups?.flatMap(({ apps = [] }) => apps);
     assert.equal(web?.find(({ id }) => id === '/shop/web')?.instances, 3);

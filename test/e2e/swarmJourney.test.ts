@@ -171,7 +171,7 @@ describe('A person with a Docker swarm', function () {
     await workbench.answerDialog('Cancel');
     await page().getByRole('button', { name: 'Restore…' }).click();
     await workbench.answerDialog('Restore next');
-    await workbench.notification('Restored next', 180_000);
+    await workbench.notification('Restored "next"', 180_000);
     await page().getByRole('heading', { name: 'Restored', exact: true }).waitFor();
     const services = await empty.docker('service', 'ls', '--format', '{{.Name}}');
     assert.deepEqual(services.trim().split('\n').sort(), ['shop_queue', 'shop_web']);

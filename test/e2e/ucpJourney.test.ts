@@ -102,9 +102,9 @@ describe('A person with Docker UCP', function () {
     const question = await workbench.dialogText();
     assert.match(question, /MKE 3\.8\.1 is uninstalled before the restore\./);
     await workbench.answerDialog('Restore prod');
-    const told = await workbench.notification('Restored prod', 150_000);
+    const told = await workbench.notification('Restored "prod"', 150_000);
     assert.match(await told.innerText(), /Healthy managers: 1 of 1/);
-    await page().getByRole('heading', { name: 'Restored' }).waitFor();
+    await page().getByRole('heading', { name: 'Restored', exact: true }).waitFor();
     await workbench.row(VIEW, /^prod.*healthy/);
     await workbench.row('Activity', /Restore prod.*done/);
   });

@@ -111,12 +111,15 @@ describe('A person with a project on Upsun', function () {
     const question = await workbench.dialogText();
     assert.match(question, /makes a safety backup first/);
     assert.match(question, /All data of staging \(staging\) are replaced/);
-    assert.match(question, /Restore the code: No\./);
+    assert.match(question, /Restore the code: No\b/);
     await workbench.answerDialog('Restore shop');
     const told = await workbench.notification('Restored', 90_000);
     const before = site.backups('staging')[0]?.id ?? '';
-    assert.match(await told.innerText(), new RegExp(`previous state is stored .* as ${before}`));
-    await page.getByRole('heading', { name: 'Restored' }).waitFor();
+    assert.match(
+      await told.innerText(),
+      new RegExp(`previous state is in safety backup ${before}`),
+    );
+    await page.getByRole('heading', { name: 'Restored', exact: true }).waitFor();
     assert.deepEqual(site.sent(/restore$/), [{ environment_name: 'staging', restore_code: false }]);
     assert.deepEqual(site.sent(/\/staging\/backup$/), [{ safe: true }]);
     await workbench.hideNotifications();

@@ -3,7 +3,7 @@ import { errorNotice, listed } from '../../core/sheet';
 import type { Action, Notice, Sheet } from '../../core/sheet';
 import { fileSheet } from '../../sheets/backup';
 import { amountText, bytesText } from '../../text/figures';
-import { timeTexts } from '../shared/format';
+import { timeTexts } from '../components/format';
 
 const read = (title: string): Action => ({ id: 'read', title, icon: 'refresh', primary: true });
 

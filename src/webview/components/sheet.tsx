@@ -14,7 +14,7 @@ import type {
   Sheet,
 } from '../../core/sheet';
 import { bytesText, counted, countText } from '../../text/figures';
-import { timeTexts } from '../shared/format';
+import { timeTexts } from './format';
 import {
   Age,
   Button,

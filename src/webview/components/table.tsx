@@ -3,7 +3,7 @@ import { TONE_ICONS, listed, sortRows, totalsOf } from '../../core/sheet';
 import type { Action, Cell, Column, Row, Table } from '../../core/sheet';
 import { pageText } from '../../text/escape';
 import { bytesText, counted, countText } from '../../text/figures';
-import { shareText, timeTexts } from '../shared/format';
+import { shareText, timeTexts } from './format';
 import { Icon, IconButton, Lines, Region, SearchField } from './controls';
 import { announce, useSaved } from './page';
 

@@ -1,14 +1,7 @@
-import { ageText, countText, counted } from '../../text/figures';
-
 /** Language of the page, which is the editor's. */
 function language(): string | undefined {
   const lang = typeof document === 'undefined' ? '' : document.documentElement.lang;
   return lang === '' ? undefined : lang;
-}
-
-/** `24900` → `24,900 bytes`. */
-export function exactBytes(bytes: number): string {
-  return counted(bytes, 'byte');
 }
 
 /** Share of a whole as percentage; a share that is there but tiny is not told as none. */
@@ -31,24 +24,4 @@ export function timeTexts(time: string, locale = language()): { local: string; u
     timeStyle: 'long',
   }).format(date);
   return { local, utc: `${date.toISOString().slice(0, 19).replace('T', ' ')} UTC` };
-}
-
-/** Signed difference: `+3`, `−12`, `±0`. */
-export function changeText(from: number, to: number): string {
-  const change = to - from;
-  if (change === 0) return '±0';
-  return `${change > 0 ? '+' : '−'}${countText(Math.abs(change))}`;
-}
-
-/**
- * Lets ages grow while the page stays open: of every element whose `data-age` is an ISO time.
- *
- * @param everyMs milliseconds
- */
-export function keepAges(everyMs: number): void {
-  setInterval(() => {
-    for (const element of document.querySelectorAll<HTMLElement>('[data-age]')) {
-      element.textContent = ageText(element.dataset['age'] ?? '');
-    }
-  }, everyMs);
 }
