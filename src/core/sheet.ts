@@ -187,3 +187,10 @@ export function totalsOf({ columns, rows }: Pick<Table, 'columns' | 'rows'>): (n
     figures === undefined ? '' : rows.reduce((sum, { cells }) => sum + figure(cells[at]), 0),
   );
 }
+
+/** A notice as sentences, for a notification, a dialog or a tooltip. */
+export function noticeText({ title, text, next, groups }: Notice): string {
+  const sentences = [/[.?!:…]$/.test(title) ? title : `${title}.`, text, next];
+  const lines = listed(groups).flatMap((group) => [group.title, ...group.lines]);
+  return [sentences.filter(Boolean).join(' '), ...listed(lines)].join('\n');
+}

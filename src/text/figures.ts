@@ -62,7 +62,8 @@ export function amountText({
 
 /** `200,000`. */
 export function countText(count: number): string {
-  return Math.round(count).toLocaleString('en');
+  // The first call of `toLocaleString` takes 25 ms.
+  return String(Math.round(count)).replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
 /** `1 key`, `1,200 keys`. @param plural where an s does not do */

@@ -1,5 +1,7 @@
 import type { PlanLine } from '../core/plan';
 import type { Decision } from './ui';
+import { noticeText } from '../core/sheet';
+import { planNotice, planNotices } from '../sheets/planLines';
 
 /** The button that goes on with the backup alone. */
 export const BACK_UP = 'Back Up';
@@ -21,13 +23,12 @@ export function backupDecision(
   items: readonly PlanLine[],
   companion: string | undefined,
 ): Decision {
-  const of = (severity: PlanLine['severity']) => items.filter((i) => i.severity === severity);
+  const notices = planNotices(items.filter(({ severity }) => severity !== 'blocker'));
   return {
     message: `${title}?`,
-    detail: [
-      ...of('warning').map((line) => `Warning: ${lineText(line)}`),
-      ...of('info').map(lineText),
-    ].join('\n\n'),
+    detail: notices
+      .map((one) => (one.tone === 'warning' ? 'Warning: ' : '') + noticeText(one))
+      .join('\n\n'),
     buttons: companion === undefined ? [BACK_UP] : [BACK_UP, companion],
   };
 }
@@ -38,15 +39,11 @@ export function warns(items: readonly PlanLine[]): boolean {
 
 /** What is said while nothing has come yet. */
 export function openingText(items: readonly PlanLine[]): string | undefined {
-  const titles = items.map(({ title }) => sentence(title));
+  const titles = items.map(({ title }) => noticeText({ tone: 'info', title }));
   return titles.length === 0 ? undefined : titles.join(' ');
 }
 
 /** A line as sentences: its title, and why or what then. */
-export function lineText({ title, detail }: PlanLine): string {
-  return detail === undefined ? sentence(title) : `${sentence(title)} ${detail}`;
-}
-
-function sentence(text: string): string {
-  return /[.!?…]$/.test(text) ? text : `${text}.`;
+export function lineText(line: PlanLine): string {
+  return noticeText(planNotice(line));
 }

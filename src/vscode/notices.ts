@@ -1,11 +1,13 @@
 import * as vscode from 'vscode';
+import { basename } from 'node:path';
 import { commands } from '../ids';
 import { policyKey } from '../core/policy/effective';
 import { hasFailed } from '../sheets/clusterState';
-import { showConfigProblems } from './configDiagnostics';
 import type { Services } from './services';
 import type { ClusterEntry } from './store/clusterStore';
 import { Observable } from './store/observable';
+import { CONFIG_FILE } from '../app/userFolders';
+import type { ConfigProblem } from '../core/config/parse';
 
 /** A missed backup is told of once it has been so this long: after a machine's sleep an agent makes up for it first. */
 const SETTLE_MS = 2 * 60_000;
@@ -117,4 +119,59 @@ function together(notices: readonly Notice[]): Omit<Notice, 'key'> {
     text: `${notices.length} backup problems need attention: ${notices.map(({ text }) => text).join(' ')}`,
     action: ['Show Clusters', commands.showState],
   };
+}
+
+/** How long (ms) nobody types before the text is looked at. */
+const REST = 400;
+
+/** What is wrong or doubtful in the configuration files stands at its line, also while they are edited. */
+function showConfigProblems({ store }: Pick<Services, 'store'>): vscode.Disposable {
+  const collection = vscode.languages.createDiagnosticCollection('Cluster Backup');
+  let timer: NodeJS.Timeout | undefined;
+  const look = async () => {
+    if (!vscode.workspace.isTrusted) return;
+    const [{ systems }, { parseConfig }, { readConfigText }] = await Promise.all([
+      import('./store/storeParts'),
+      import('../core/config/parse'),
+      import('./configText'),
+    ]);
+    for (const file of store.configFiles()) {
+      const text = await readConfigText(file);
+      const options = { systems, defaultVault: store.folders.vault };
+      const { problems, warnings = [] } = parseConfig(text, file, options);
+      const { Error: error, Warning: warning } = vscode.DiagnosticSeverity;
+      collection.set(vscode.Uri.file(file), [
+        ...problems.map((problem) => diagnostic(text, problem, error)),
+        ...warnings.map((problem) => diagnostic(text, problem, warning)),
+      ]);
+    }
+  };
+  const soon = () => {
+    clearTimeout(timer);
+    // A file that can't be read is told of in the tree.
+    timer = setTimeout(() => void look().catch(() => undefined), REST);
+  };
+  return vscode.Disposable.from(
+    collection,
+    store.onDidChange((entry) => entry === undefined && soon()),
+    vscode.workspace.onDidChangeTextDocument(({ document }) => {
+      if (basename(document.uri.fsPath) === CONFIG_FILE) soon();
+    }),
+    { dispose: () => clearTimeout(timer) },
+  );
+}
+
+/** Marks the line from the place on. */
+function diagnostic(
+  text: string,
+  { offset, line, message }: ConfigProblem,
+  severity: vscode.DiagnosticSeverity,
+): vscode.Diagnostic {
+  const start = text.lastIndexOf('\n', offset - 1) + 1;
+  const end = text.indexOf('\n', offset);
+  const length = (end < 0 ? text.length : end) - start;
+  const range = new vscode.Range(line - 1, offset - start, line - 1, length);
+  const shown = new vscode.Diagnostic(range, message, severity);
+  shown.source = 'Cluster Backup';
+  return shown;
 }

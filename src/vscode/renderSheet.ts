@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { TONE_ICONS, knownFacts, listed } from '../core/sheet';
+import { TONE_ICONS, knownFacts, listed, noticeText } from '../core/sheet';
 import type { Fact, List, Notice, Sheet, Tone } from '../core/sheet';
 import { bytesText, counted } from '../text/figures';
 import { formatted, iconMarkdown, markdownTable, timeText } from './text';
@@ -58,13 +58,6 @@ export function sheetTooltip(sheet: Sheet): vscode.MarkdownString {
 export function dialogText({ facts, notices }: Pick<Sheet, 'facts' | 'notices'>): string {
   const lines = factTexts(facts).map((fact) => fact.join(': '));
   return [lines.join('\n'), ...listed(notices).map(noticeText)].filter(Boolean).join('\n\n');
-}
-
-/** A notice as sentences, for a notification, a dialog or a tooltip. */
-export function noticeText({ title, text, next, groups }: Notice): string {
-  const sentences = [/[.?!:…]$/.test(title) ? title : `${title}.`, text, next];
-  const lines = listed(groups).flatMap((group) => [group.title, ...group.lines]);
-  return [sentences.filter(Boolean).join(' '), ...listed(lines)].join('\n');
 }
 
 function factTexts(facts: List<Fact>): [name: string, text: string][] {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Services } from '../../../src/vscode/services';
-import { newVaultFor } from '../../../src/vscode/store/newVault';
+import { newVaultFor } from '../../../src/vscode/commands/runBackup';
 import { ClusterTree } from '../../../src/vscode/tree/clusterTree';
 import {
   activatedServices,

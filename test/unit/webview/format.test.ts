@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { shareText, timeTexts } from '../../../src/webview/components/format';
 import { pageText } from '../../../src/text/escape';
+import { counted } from '../../../src/text/figures';
 
 describe('Figures on a page', () => {
   it('says exact bytes', () => {
@@ -15,8 +16,6 @@ describe('Figures on a page', () => {
     assert.equal(shareText(1, 3, 'en'), '33.3%');
     assert.equal(shareText(3, 3, 'en'), '100%');
   });
-
-  it('says changes with their sign', () => {});
 });
 
 describe('Times on a page', () => {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { newestFirst } from '../../../../src/systems/dcos/hostedBackup';
-import { fullTime } from '../../../../src/systems/dcos/timestamps';
+import { newestFirst, fullTime } from '../../../../src/systems/dcos/hostedBackup';
 
 describe('DC/OS: times of nanoseconds', () => {
   it('keep all their digits, in UTC', () => {

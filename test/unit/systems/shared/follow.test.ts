@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { follow } from '../../../../src/systems/shared/follow';
-import type { Followed } from '../../../../src/systems/shared/follow';
+import { follow } from '../../../../src/systems/shared/platformTask';
+import type { Followed } from '../../../../src/systems/shared/platformTask';
 import { coreErrors } from '../../../../src/core/errors';
 import { fails } from '../../core/fakes';
 
