@@ -1,4 +1,4 @@
-import { Readable } from 'node:stream';
+import type { Readable } from 'node:stream';
 import { someText } from '../../text/figures';
 import { defined } from '../defined';
 import { coreErrors } from '../errors';

@@ -1,13 +1,7 @@
 import type { VaultRetention } from '../config/policy';
 import { defined } from '../defined';
-import {
-  ClusterBackupError,
-  coreErrors,
-  isCancellation,
-  throwIfCancelled,
-  toErrorInfo,
-  reworded,
-} from '../errors';
+import type { ClusterBackupError } from '../errors';
+import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo, reworded } from '../errors';
 import type { Manifest } from '../model';
 import { decideHosted } from '../policy/hosted';
 import { policyBackup } from '../policy/policyBackup';

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { defined } from '../defined';
-import { ClusterBackupError, coreErrors, throwIfCancelled, toErrorInfo, reworded } from '../errors';
+import type { ClusterBackupError } from '../errors';
+import { coreErrors, throwIfCancelled, toErrorInfo, reworded } from '../errors';
 import { lacksText } from '../model';
 import type { Backup, BackupScope } from '../model';
 import type { RestorePlan } from '../plan';

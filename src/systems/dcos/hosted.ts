@@ -1,7 +1,7 @@
 import { reworded, messageOf, isCancellation } from '../../core/errors';
 import type { ErrorOccurrence } from '../../core/errors';
 import type { HostedBackups, RunContext } from '../../core/ports';
-import { DcosApi } from './api';
+import type { DcosApi } from './api';
 import type { DcosConnections } from './connections';
 import { dcosErrors } from './errors';
 import {

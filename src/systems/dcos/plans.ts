@@ -11,7 +11,7 @@ import type {
 } from '../../core/ports';
 import { counted, someText } from '../../text/figures';
 import type { DcosApi } from './api';
-import { DcosConnections } from './connections';
+import type { DcosConnections } from './connections';
 import { dcosErrors } from './errors';
 import { isAtWork, stateOf, hostedBackup } from './hostedBackup';
 import { deployments } from './marathonFacts';

@@ -167,7 +167,10 @@ export class PlatformTask {
       report: ({ trouble, elapsed }) => {
         const span = elapsedText(elapsed);
         askedPause = 0;
-        if (!(trouble instanceof Error)) return progress(steps.progress(span));
+        if (!(trouble instanceof Error)) {
+          progress(steps.progress(span));
+          return;
+        }
         askedPause = Math.min(silence, repeatAt([429])(trouble.cause)?.after ?? 0);
         log.warn(`${what} could not be checked: ${trouble.message}`);
         progress({ phase: `Waiting for ${name} to respond again (${span})` });

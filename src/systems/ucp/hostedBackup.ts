@@ -5,7 +5,7 @@ import type { HostedBackup } from '../../core/model';
 import type { RunContext } from '../../core/ports';
 import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
 import type { ApiBackup } from './apiWire';
-import { UcpConnections } from './connections';
+import type { UcpConnections } from './connections';
 
 const STATES: Readonly<Record<string, HostedBackup['state']>> = {
   IN_PROGRESS: 'inProgress',

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { Readable } from 'node:stream';
+import type { Readable } from 'node:stream';
 import { isOlder } from '../shared/docker/engine/apiText';
 import { dockerErrors, isStatus } from '../shared/docker/engine/errors';
 import { responseText } from '../shared/docker/engine/responseText';

@@ -2,10 +2,10 @@ import { defined } from '../../core/defined';
 import { hasCode, isCancellation, coreErrors, messageOf } from '../../core/errors';
 import type { RunContext, ProgressUpdate } from '../../core/ports';
 import { capitalised } from '../../text/figures';
-import { PlatformTask } from '../shared/platformTask';
+import type { PlatformTask } from '../shared/platformTask';
 import { pauseFor } from '../shared/retry';
 import { LOG_PATIENCE, readLog } from './activityLog';
-import { UpsunApi } from './api';
+import type { UpsunApi } from './api';
 import { upsunErrors } from './errors';
 import type { UpsunActivity } from './wire';
 

@@ -168,7 +168,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     const query = { text, below: folder, secrets: false, ...page };
     const operation = files ? 'contentsFindInFiles' : 'contentsFind';
     const { found: entries, ...rest } = await this.ask((session) =>
-      client.call(operation, { session, ...query }, this.#withProgress(signal)),
+      client.call(operation, { session, ...query }, this.#callOptions(signal)),
     );
     // Files are searched only after the last page of the other matches.
     return files || rest.next === undefined ? { entries, ...rest } : { entries, next: rest.next };
@@ -209,7 +209,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     const contents = this.services.client.call(
       'contentsOpen',
       { source: this.#source, decryption: this.decryption, damaged: true },
-      this.#withProgress(signal),
+      this.#callOptions(signal),
     );
     this.#contents = contents;
     contents.catch(() => {
@@ -219,7 +219,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
   }
 
   /** The pages are told how far it is, as long as it goes on. */
-  #withProgress(signal: AbortSignal): CallOptions {
+  #callOptions(signal: AbortSignal): CallOptions {
     return {
       signal,
       progress: (progress) => {

@@ -25,7 +25,10 @@ const COMMANDS = new Map([
 export function showHosted(services: Services, entry: ClusterEntry, hosted: HostedBackup): void {
   const key = `${entry.key}#${hosted.id}`;
   const open = hostedPages.get(key);
-  if (open) return open.reveal();
+  if (open) {
+    open.reveal();
+    return;
+  }
   const listings = services.hosted;
   const update = (): void => {
     // Each reload of the configuration replaces the entries.

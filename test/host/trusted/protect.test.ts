@@ -127,7 +127,8 @@ describe('Copies and the recovery sheet in the editor', function () {
     });
     assert.match(shown(entry), /Rehearsal.*none yet/);
     assert.match(shown({ ...entry, backups }), /rehearsal succeeded, took 2 minutes/);
-    const { scratch: _, ...definition } = entry.definition;
+    const definition = { ...entry.definition };
+    delete definition.scratch;
     assert.match(shown({ ...entry, definition }), /t be rehearsed here/);
   });
 

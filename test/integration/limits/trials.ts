@@ -109,7 +109,9 @@ function speedUpTime(factor: number): () => void {
   AbortSignal.timeout = (ms) => timeout(Math.ceil(ms / factor));
   return () => {
     Object.assign(globalThis, real);
-    [performance.now, Date.now, AbortSignal.timeout] = [now, date, timeout];
+    performance.now = now;
+    Date.now = date;
+    AbortSignal.timeout = timeout;
   };
 }
 

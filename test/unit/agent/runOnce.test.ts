@@ -23,13 +23,13 @@ describe('agent --once', () => {
     const told = () => Promise.resolve();
     const ended = runOnce(
       {
-        parts: {
+        parts: () => ({
           work: world.work,
           tells: { before: told, after: told, notice: told },
           clock: world.clock,
           log,
           random: () => 0,
-        },
+        }),
         tellMissingSecrets: told,
       } as unknown as Parameters<typeof runOnce>[0],
       cli as Cli,
