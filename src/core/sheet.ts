@@ -54,8 +54,10 @@ export interface Notice {
   commands?: List<string>;
   questions?: List<Question>;
   actions?: List<Action>;
-  /** A page shows only the title until the notice is expanded. */
+  /** Makes the notice collapsible on a page; if true, only its title is shown at first. */
   collapsed?: boolean | undefined;
+  /** The step to take now. */
+  current?: boolean | undefined;
 }
 
 /** A name and its value. A fact without a value is left out. */

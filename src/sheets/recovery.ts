@@ -73,6 +73,7 @@ export function recoverySteps(recovery: Recovery, page?: RecoveryState): Notice[
       text: automatic ? step.detail : `${step.detail} Do this by hand.`,
       // The state of the engines is read first, until the cluster is healthy.
       collapsed: state !== 'next' && (id !== 'look' || recovery.state === 'healthy'),
+      current: step === current,
       groups: [destructive && state !== 'done' && warning],
       facts: [['Reason', step.reason], ...(step.facts ?? [])],
       questions: questions.filter(({ secret }) => page === undefined || (canRun && !secret)),

@@ -90,7 +90,11 @@ export function SectionView({ id, title, text, facts, notices, questions, action
       <Facts facts={facts} />
       <ul class="items">
         {listed(notices).map((notice) => (
-          <li key={notice.code ?? notice.title} class={`item ${notice.tone}`}>
+          <li
+            key={notice.code ?? notice.title}
+            class={`item ${notice.tone}`}
+            aria-current={notice.current ? 'step' : undefined}
+          >
             <NoticeView notice={notice} Heading="h3" />
           </li>
         ))}
@@ -112,7 +116,7 @@ export function Banner({ notice }: { notice: Notice }) {
 function NoticeView({ notice, Heading }: { notice: Notice; Heading: 'h2' | 'h3' }) {
   const { tone, icon = TONE_ICONS[tone], badge, title, text, next, code } = notice;
   const { onAction } = useContext(HandlerContext);
-  const Frame = notice.collapsed ? 'details' : 'div';
+  const Frame = notice.collapsed === undefined || notice.current ? 'div' : 'details';
   const heading = (
     <Heading tabIndex={-1}>
       {badge && <span class="badge">{badge}</span>} {title}
@@ -121,8 +125,8 @@ function NoticeView({ notice, Heading }: { notice: Notice; Heading: 'h2' | 'h3' 
   return (
     <>
       <Icon name={icon} class={tone} />
-      <Frame>
-        {notice.collapsed ? <summary>{heading}</summary> : heading}
+      <Frame open={notice.collapsed === false}>
+        {Frame === 'details' ? <summary>{heading}</summary> : heading}
         {text && <p>{text}</p>}
         {next && <p>{next}</p>}
         {listed(notice.groups).map((group) => [

@@ -103,7 +103,9 @@ describe('The page of the walk back from lost quorum in a browser', function () 
       return s.id === 'join' ? { ...s, state: 'next' } : s;
     });
     await show({ ...seen, recovery: { ...walk, steps: further }, taken: 'Make a new swarm' });
-    const heading = screen.page.getByRole('heading', { name: /Join managers/ });
+    const heading = screen.page
+      .locator('[aria-current=step]')
+      .getByRole('heading', { name: /Join managers/ });
     assert.ok(await heading.evaluate((element) => element === document.activeElement));
   });
 });
