@@ -110,7 +110,7 @@ export function restoreVerdict(plan: AnyPlan): Notice {
       `${counted(left, 'chosen object')} can’t be restored until you resolve a conflict or blocker.`,
   ]);
   const verdict = (tone: Tone, title: string, end: string) =>
-    notice(tone, title, [...effects, end].join(' '));
+    notice(tone, title, [...effects, end].join('\n'));
   if (count('warning') > 0) {
     const advice = `Read the ${count('warning') === 1 ? 'warning' : 'warnings'} before you go on.`;
     return verdict('warning', `Possible, with ${counted(count('warning'), 'warning')}`, advice);
