@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { copyFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { SourceRef } from '../../../src/app/parts';
 import { isClusterBackupError } from '../../../src/core/errors';
 import type { ClusterBackupError } from '../../../src/core/errors';
@@ -142,7 +144,8 @@ describe('A restore of UCP into the stand-in', function () {
   it('says what the product says where it refuses a file that nobody knows the version of', async () => {
     await importUcp(engine, '3.1.7');
     await remove();
-    const file: SourceRef = { kind: 'file', path: backup.path };
+    const file: SourceRef = { kind: 'file', path: join(engine.folder, 'without-manifest.tar') };
+    await copyFile(backup.path, file.path);
     const asked = await site.plan(file);
     assert.deepEqual(blockersOf(asked), ['ucp.versionUnknown']);
     const versions = lineOf(asked, 'ucp.versionUnknown').questions?.[0]?.options;
