@@ -139,7 +139,7 @@ describe('The values of secrets, dumps and images', function () {
   it('are not loaded if they are incomplete', async () => {
     const plan = await run('restore', id, '--to', 'next', '--only', 'dump/db/broken', '--dry-run');
     assert.equal(plan.code, 3, plan.out);
-    assert.match(plan.out, /exit code\s+3[^]*\[noContent\]/);
+    assert.match(plan.out, /\[noContent\]\n.*exit code 3/);
   });
 
   it('stand in no output and in no file but the encrypted backup', async () => {
