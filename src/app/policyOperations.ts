@@ -84,7 +84,7 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
     );
 
   return {
-    /** What a policy lets go of now, and why. */
+    /** What a policy would delete now, and why. */
     planPrune: plan,
 
     /**
@@ -118,7 +118,7 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
       );
     },
 
-    /** Holds a backup for ever, or no longer. */
+    /** Pins or unpins a backup. */
     pin: (p: VaultPlace & { id: string; pin: boolean }, context: RunContext) =>
       vaultOf(p, context).update(p.id, ({ pin: _, ...manifest }) =>
         p.pin ? { ...manifest, pin: true } : manifest,

@@ -209,7 +209,7 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
      * money, so it is done by hand only.
      *
      * @param p.ref left out: the backup that a rehearsal is about as a rule
-     * @throws `core.unsupported` where the platform restores only over what is there
+     * @throws `core.unsupported` where the platform can only replace existing data
      */
     planHostedRehearsal: onCluster(async (parts, p: { ref?: HostedRef | undefined }, context) => {
       const rehearsal = await parts.adapter.hosted?.().rehearsal?.(p.ref, context);

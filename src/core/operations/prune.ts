@@ -236,7 +236,7 @@ export function bytesOf(items: readonly PruneItem[]): number {
 }
 
 /**
- * What a policy lets go of on a platform; changes nothing. `decideHosted` says what is judged there at all.
+ * What a policy would delete on a platform; changes nothing. `decideHosted` says what is judged there at all.
  */
 export async function planPruneHosted(
   parts: ClusterParts,
@@ -265,7 +265,7 @@ function planOf(cluster: string, now: Date, policy: VaultRetention, items: Prune
 }
 
 /**
- * Deletes on the platform's side what a policy lets go of, each as a person would: with the platform's own plan, which
+ * Deletes the platform's backups that a policy does not keep, each as a person would: with the platform's own plan, which
  * may forbid it.
  *
  * @param plan as for `prune`

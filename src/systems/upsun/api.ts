@@ -29,7 +29,7 @@ import type {
   UpsunBackup,
 } from './wire';
 
-/** After these the platform may have begun all the same. */
+/** After these errors, the platform may still have started the work. */
 const LOST = /^(http\.(timeout|reset|cut|stalled)|upsun\.(apiFailed|notApi))$/;
 
 export interface UpsunTarget {
