@@ -35,8 +35,8 @@ async function placeOf({
     () => options,
   );
   return {
-    ...(typeof endpoint === 'string' ? { endpoint } : {}),
-    ...(typeof region === 'string' ? { region } : {}),
+    ...(typeof endpoint === 'string' && { endpoint }),
+    ...(typeof region === 'string' && { region }),
   };
 }
 

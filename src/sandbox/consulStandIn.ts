@@ -52,7 +52,7 @@ function send(state: State, response: ServerResponse, reply: Answer): void {
     'X-Consul-Index': String(state.index),
     'X-Consul-KnownLeader': 'true',
     'X-Consul-LastContact': '0',
-    ...(typeof reply.body === 'string' ? { 'Content-Type': 'application/json' } : {}),
+    ...(typeof reply.body === 'string' && { 'Content-Type': 'application/json' }),
   });
   response.end(reply.body);
 }

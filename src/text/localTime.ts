@@ -14,7 +14,7 @@ export function momentText(iso: string, now: Date): string {
   const day = new Intl.DateTimeFormat('en-GB', {
     day: 'numeric',
     month: 'short',
-    ...(date.getFullYear() === now.getFullYear() ? {} : { year: 'numeric' }),
+    ...(date.getFullYear() !== now.getFullYear() && { year: 'numeric' }),
   }).format(date);
   return `${day} ${localTimeText(iso).slice(11, 16)}`;
 }

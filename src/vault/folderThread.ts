@@ -105,7 +105,7 @@ function look(): void {
       const { size, mtimeMs, ctimeMs, ino } = facts;
       const isKnown = [size, mtimeMs, ctimeMs, ino].every((fact, i) => fact === known[at * 4 + i]);
       const file = factsOf(path.slice(0, -ending.length));
-      seen.push({ at, facts, ...(isKnown ? {} : { text: textOf(path) }), ...(file && { file }) });
+      seen.push({ at, facts, ...(!isKnown && { text: textOf(path) }), ...(file && { file }) });
     } catch {
       // Whoever asked looks at it by itself, and says what is wrong.
     }

@@ -173,7 +173,7 @@ export class FolderWriter implements VaultWriter {
       bytes: this.bytes,
       sha256: {
         ...manifest.sha256,
-        ...(content === AS_STORED ? { content: stored } : {}),
+        ...(content === AS_STORED && { content: stored }),
         stored,
       },
     };

@@ -98,7 +98,7 @@ export function createAgentConfiguration(options: AgentConfigurationOptions): Ag
       found.set(name, config);
       const error = toErrorInfo(configErrors.invalid({ message: `${words} ${then}` }));
       const { code, message, next } = error;
-      named.set(name, { problem: { code, message, next }, ...(held ? {} : { unread: true }) });
+      named.set(name, { problem: { code, message, next }, ...(!held && { unread: true }) });
     }
     return { clusters: [...found.values()], problems: named };
   }

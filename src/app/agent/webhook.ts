@@ -114,7 +114,7 @@ function failed(where: string, error: unknown) {
   return agentErrors.webhookFailed({
     message:
       known?.message ?? `Could not connect to ${where.charAt(0).toLowerCase()}${where.slice(1)}.`,
-    ...(isTrust ? { next: TRUST } : {}),
+    ...(isTrust && { next: TRUST }),
   });
 }
 

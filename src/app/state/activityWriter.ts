@@ -48,7 +48,7 @@ export async function startActivityWriter(
     by: activity.by,
     at: now(),
     ...defined({ subject: activity.subject, from: activity.from }),
-    ...(activity.scheduled === true ? { scheduled: true } : {}),
+    ...(activity.scheduled === true && { scheduled: true }),
   });
   const heartbeat = startHeartbeat(path);
   let lastProgress = 0;

@@ -44,7 +44,7 @@ export function figuresOf(
     incomplete: newest?.incomplete?.length ?? 0,
     damaged,
     checksOverdue,
-    ...(oldestCheck === Infinity ? {} : { oldestCheck }),
+    ...(oldestCheck !== Infinity && { oldestCheck }),
     ...defined({ lastSuccess: standing.newest }),
   };
 }

@@ -53,7 +53,7 @@ export async function runBackup(
     const after: Notice = { kind: 'failed', text, schedule, error };
     if (signal.aborted) return hooks.areBegun ? { after } : {};
     const isTold = hooks.areBegun || error.code !== 'vault.locked';
-    return { error: toErrorInfo(thrown), ...(isTold ? { after } : {}) };
+    return { error: toErrorInfo(thrown), ...(isTold && { after }) };
   }
 }
 

@@ -249,7 +249,7 @@ function readCluster(
       : { vault: oneSpelling(absolute(folder)) }),
     encryption: resolveKeyPaths(absolute, encryption ?? defaults.encryption ?? 'none'),
     // By a policy that can't be meant nothing is done, and nothing deleted; the cluster itself is usable.
-    ...(wanted === undefined || faults.length > 0 ? {} : { policy: wanted }),
+    ...(wanted !== undefined && faults.length === 0 && { policy: wanted }),
     connection: resolvePaths(absolute, connection, system.pathFields),
   };
 }

@@ -117,7 +117,7 @@ export function readSecret(raw: string | Uint8Array): SecretText {
   const problem = secretProblem(value);
   return {
     value,
-    ...(before === value || before === '' ? {} : { before }),
+    ...(before !== value && before !== '' && { before }),
     ...defined({ problem }),
   };
 }

@@ -126,7 +126,7 @@ export function indexedContents(
 
 function entryOf(thing: Thing, withFacts = false): ContentsEntry {
   const { path, kind, size, secret } = thing;
-  const entry = { path, kind, size, ...(secret ? { secret } : {}) };
+  const entry = { path, kind, size, ...(secret && { secret }) };
   if (!withFacts) return entry;
   const { facts, changed } = thing;
   return { ...entry, facts, ...defined({ changed }) };

@@ -46,7 +46,7 @@ export function textNote(kind: string, text: string, masked: string): Note {
     fingerprint: hash('sha256', text, 'base64'),
     facts: {},
     text,
-    ...(masked === text ? {} : { masked }),
+    ...(masked !== text && { masked }),
   };
 }
 

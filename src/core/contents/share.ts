@@ -50,7 +50,7 @@ export async function share(
         ...(form === 'binary'
           ? { base64: bytes.toString('base64') }
           : { text: bytes.toString('utf8') }),
-        ...(masked === true ? { masked } : {}),
+        ...(masked === true && { masked }),
       });
     }
   }

@@ -77,7 +77,7 @@ function guardsOf(backups: readonly Entry[]): Guard[] {
 function guard(holds: Hold[], by: string, until: number): void {
   if (holds.some((hold) => (hold.until ?? Infinity) >= until)) return;
   const why = holds.at(-1)?.why;
-  holds.push({ by, passing: true, ...(until === Infinity ? {} : { until }), ...defined({ why }) });
+  holds.push({ by, passing: true, ...(until !== Infinity && { until }), ...defined({ why }) });
 }
 
 /** When the last that holds a backup lets go, or its own end comes. */
@@ -140,7 +140,7 @@ function told(
       by: hold.by,
       until: date(Math.min(hold.until ?? Infinity, at)),
     })),
-    ...(at > until ? {} : { why }),
+    ...(!(at > until) && { why }),
   };
 }
 

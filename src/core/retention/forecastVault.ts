@@ -69,7 +69,7 @@ export function forecastVault(
   const told = course.map((one, at): VaultForecastBackup => {
     const { bytes, pinned, created } = counted[at] as PolicyBackup;
     const isAhead = one.existing && created > span.from;
-    return { ...one, bytes, pinned, ...(isAhead ? waiting(one) : {}) };
+    return { ...one, bytes, pinned, ...(isAhead && waiting(one)) };
   });
   const aside = backups.filter((backup) => !isSound(backup)).map(asAside);
   const all = [...told, ...aside].sort((a, b) => a.made.getTime() - b.made.getTime());

@@ -286,7 +286,7 @@ function serverConfig(facts: ServerFacts): Record<string, unknown> {
       serf_wan: ports.serfWan,
       dns: -1,
       grpc: -1,
-      ...(atLeast(14) ? { grpc_tls: -1 } : {}),
+      ...(atLeast(14) && { grpc_tls: -1 }),
     },
     ...(masterToken !== undefined && {
       acl: {

@@ -46,7 +46,7 @@ export async function startBackup(
     return {
       stream: reply.body,
       ...defined({ systemVersion: status.version }),
-      ...(Number.isSafeInteger(size) && size > 0 ? { size } : {}),
+      ...(Number.isSafeInteger(size) && size > 0 && { size }),
       notes,
       // The core reads the notes once this has returned.
       judge: (report) => void notes.push(...snapshotRemarks(report).map(remarkText)),

@@ -127,10 +127,10 @@ export async function openTarget(target: ConsulTarget): Promise<HttpSettings> {
   }
   return {
     origin: originOf(target.address, target.tls),
-    ...(target.address.kind === 'unix' ? { socketPath: target.address.socket } : {}),
+    ...(target.address.kind === 'unix' && { socketPath: target.address.socket }),
     pathPrefix: target.address.prefix,
     headers,
-    ...(target.tls ? { tls: await readTls(target) } : {}),
+    ...(target.tls && { tls: await readTls(target) }),
     timeouts: target.timeouts,
     where: target.where,
   };

@@ -222,7 +222,7 @@ export class ConsulClient {
     if (failure.status === 401 || failure.status === 403 || /Permission denied/i.test(said)) {
       const message = `${where} refused to ${purpose}: the token lacks ${needs ?? 'a permission'} (status ${failure.status}: ${said}).`;
       const next = needs === undefined ? {} : { next: `Use a token whose policy has ${needs}.` };
-      return consulErrors.denied({ message, ...(needs?.startsWith('acl') ? {} : next), ...cause });
+      return consulErrors.denied({ message, ...(!needs?.startsWith('acl') && next), ...cause });
     }
     if (NO_LEADER.test(said)) {
       const message = `${where} could not ${purpose}: the cluster has no leader that responds (${said}).`;

@@ -38,7 +38,7 @@ export class Intentions {
     const entry = `config/service-intentions/${String(wanted['DestinationName'])}`;
     const told = {
       state: stateOf(now),
-      ...(isCut ? { reason: `Its metadata is left out: Consul now stores that in ${entry}.` } : {}),
+      ...(isCut && { reason: `Its metadata is left out: Consul now stores that in ${entry}.` }),
     };
     if (now === undefined) return { index: 0, same: false, differences: [], ...told };
     const differences = differingFields(said(wanted, byName), said(now, byName));
@@ -147,8 +147,8 @@ export function entryOf(entry: Json): { entry: Json; cut?: string } {
   const isCut = sources.some(({ LegacyMeta }) => lean(LegacyMeta) !== undefined);
   return {
     entry: { ...entry, Sources: own },
-    ...(isCut
-      ? { cut: 'The metadata of its intentions is left out: Consul does not accept it here.' }
-      : {}),
+    ...(isCut && {
+      cut: 'The metadata of its intentions is left out: Consul does not accept it here.',
+    }),
   };
 }

@@ -136,7 +136,7 @@ export async function countAll(
   for (const { name, path, ...more } of lists) {
     if ('whole' in more && !view.aclEnabled) continue;
     if ('until' in more && atLeast(version, ...more.until)) continue;
-    const query = { ...anyServer, ...('query' in more ? more.query : {}) };
+    const query = { ...anyServer, ...('query' in more && more.query) };
     const purpose = `count its records of kind ${name}`;
     const list = await unlessDenied(client.count(path, { purpose, query, signal }));
     if (list === undefined || !('whole' in more || trusted(list))) continue;

@@ -81,7 +81,7 @@ function settingsOf(name: string, { facts, counts }: SnapshotReport): Record<str
     server: true,
     bootstrap_expect: 1,
     node_name: name,
-    ...(typeof datacenter === 'string' ? { datacenter } : {}),
+    ...(typeof datacenter === 'string' && { datacenter }),
     bind_addr: HOST,
     advertise_addr: HOST,
     disable_update_check: true,
@@ -92,7 +92,7 @@ function settingsOf(name: string, { facts, counts }: SnapshotReport): Record<str
     // A leader asks the certificate authority that the backup names, and calls the clusters that it is a peer of
     // (hashicorp/consul agent/consul/leader.go, establishLeadership). Servers before 1.13 don't know the word.
     connect: { enabled: false },
-    ...((counts['Peering'] ?? 0) > 0 ? { peering: { enabled: false } } : {}),
+    ...((counts['Peering'] ?? 0) > 0 && { peering: { enabled: false } }),
   };
 }
 

@@ -82,9 +82,9 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
   const leading = health?.Servers.find((server) => server.Leader);
   const version = leading?.Version ?? (forwarded ? undefined : agent?.Version);
   return {
-    ...(version === undefined || version === '' ? {} : { version }),
+    ...(version !== undefined && version !== '' && { version }),
     ...defined({ datacenter }),
-    ...(leader === '' ? {} : { leader }),
+    ...(leader !== '' && { leader }),
     ...judge(leader, health, servers),
     servers,
     ...quorumOf(servers, health),
@@ -126,7 +126,7 @@ async function askWithToken(client: ConsulClient, leader: string, signal: AbortS
       purpose,
       signal,
       query: { dc: undefined },
-      ...(leader === '' ? { headersTimeout: LEADERLESS } : {}),
+      ...(leader === '' && { headersTimeout: LEADERLESS }),
     }),
     lacks('agent = "read"'),
   );
@@ -173,7 +173,7 @@ async function readServers(
   if (health !== undefined) {
     const servers = health.Servers.map((server) => ({
       name: server.Name,
-      ...(server.Address === '' ? {} : { address: server.Address }),
+      ...(server.Address !== '' && { address: server.Address }),
       leader: server.Leader,
       voter: server.Voter,
       healthy: server.Healthy,

@@ -153,7 +153,7 @@ export class TakeBack {
     }
     const told = {
       ...common,
-      ...('value' in thing ? { bytes: thing.value.length } : {}),
+      ...('value' in thing && { bytes: thing.value.length }),
       ...defined({ reason }),
     };
     if (live.same) return { ...told, action: 'leave' };

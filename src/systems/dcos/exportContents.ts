@@ -46,7 +46,7 @@ function appItem(app: MarathonObject): ContentsItem {
   const image = imageOf(app);
   return {
     ...itemOf(MARATHON_KINDS.app, app),
-    ...(known ? { description: `${running} of ${wanted} running${sick}` } : {}),
+    ...(known && { description: `${running} of ${wanted} running${sick}` }),
     state: !known ? 'unknown' : running < wanted || sick !== '' ? 'warning' : 'good',
     facts: [['Id', app.id], ...(image === undefined ? [] : [['Image', image] as [string, string]])],
   };

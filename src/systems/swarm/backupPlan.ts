@@ -260,7 +260,7 @@ function raftOf({ manager, main }: ReachedEngines, { nodes, definitions }: Clust
   const entry = {
     folder: 'raft' as const,
     node: nodeOf(manager, nodes),
-    ...(address === undefined || address === '' ? {} : { address }),
+    ...(address !== undefined && address !== '' && { address }),
     ...defined({ engineVersion: info.ServerVersion }),
     taken: 'hot' as const,
     autolock: isAutolocked(definitions),

@@ -53,7 +53,7 @@ export async function readContents(
     title: 'Stacks and Services',
     items: stackItems(cluster.definitions, states),
     // An engine in no swarm is complete with its containers.
-    ...(reached.main.state === 'inactive' && containers.length > 0 ? {} : outside),
+    ...(!(reached.main.state === 'inactive' && containers.length > 0) && outside),
   };
   const services = servicesOf(cluster.definitions);
   const lost = unreachedNodes(reached, cluster.nodes);

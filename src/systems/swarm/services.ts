@@ -72,11 +72,11 @@ export async function planServiceParts(
     tasks,
     misnamed: misnamedDumps(labelled),
     manifest: {
-      ...(values.size === 0 ? {} : { secrets: [...values.keys()] }),
-      ...(dumps.length === 0 ? {} : { dumps: dumps.map(dumpEntry) }),
-      ...(images.length === 0
-        ? {}
-        : { images: images.map((image) => ({ ...image, folder: imageFolder(image.name) })) }),
+      ...(values.size > 0 && { secrets: [...values.keys()] }),
+      ...(dumps.length > 0 && { dumps: dumps.map(dumpEntry) }),
+      ...(images.length > 0 && {
+        images: images.map((image) => ({ ...image, folder: imageFolder(image.name) })),
+      }),
     },
     left: [...missing].map(([id, message]) => ({
       kind: 'secret',

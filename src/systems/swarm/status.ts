@@ -34,7 +34,7 @@ export async function readStatus(
   ];
   const { main, manager } = reached;
   const version = main.info.ServerVersion;
-  const common = { ...(version ? { version } : {}), warnings };
+  const common = { ...(version && { version }), warnings };
   if (manager === undefined) return { ...common, ...swarmHealth(reached, undefined) };
   try {
     const request = { purpose: 'say how its swarm is', signal, timeout: LEADERLESS };
@@ -74,7 +74,7 @@ export async function countDefinitions(
   const own = { Container: 'container', Network: 'network', Volume: 'volume' };
   const hasOwn = definitions.some(({ kind }) => kind === 'container');
   const always = hasOwn ? own : { Volume: 'volume' };
-  for (const [name, kind] of Object.entries({ ...(swarm ? kinds : {}), ...always })) {
+  for (const [name, kind] of Object.entries({ ...(swarm && kinds), ...always })) {
     counts[name] = definitions.filter((one) => one.kind === kind).length;
   }
   return { counts };

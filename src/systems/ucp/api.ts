@@ -128,7 +128,7 @@ export async function resolveApi({ cluster, connection }: UcpConnections): Promi
   const where = `UCP "${cluster.name}" at ${url.origin}`;
   const files = {
     ca: apiCaFile ?? bundle.ca,
-    ...(apiUser === undefined ? { cert: bundle.cert, key: bundle.key } : {}),
+    ...(apiUser === undefined && { cert: bundle.cert, key: bundle.key }),
   };
   return {
     http: jsonSettings(address, where, await readTls(where, files, undefined, false), timeouts),

@@ -198,7 +198,7 @@ function originOf(
     node: name,
     image: version.image,
     ...defined({ engine: engine.info.ServerVersion, instance }),
-    ...(address === undefined || address === '' ? {} : { address }),
+    ...(address !== undefined && address !== '' && { address }),
   };
 }
 

@@ -87,10 +87,8 @@ function notHealthy(health: ManagersHealth | { failure: unknown }, seconds: numb
   const untrusted = ill.every(({ answer }) => answer.state === 'untrusted');
   return ucpErrors.notHealthy({
     message: `Not every manager was healthy within ${seconds} seconds: ${told.join('; ')}.`,
-    ...(untrusted
-      ? {
-          next: 'The restore itself is complete. Check /_ping by hand, and set `apiCaFile` to the file of the CA that signed the controllers’ certificate.',
-        }
-      : {}),
+    ...(untrusted && {
+      next: 'The restore itself is complete. Check /_ping by hand, and set `apiCaFile` to the file of the CA that signed the controllers’ certificate.',
+    }),
   });
 }

@@ -65,7 +65,7 @@ function managerItem(manager: UcpManager, isPicked: boolean): ContentsItem {
           : controller?.running === true
             ? 'warning'
             : 'bad',
-    ...(engine === undefined ? { outOfReach: true } : {}),
+    ...(engine === undefined && { outOfReach: true }),
     facts: facts.filter((fact): fact is [string, string] => !!fact[1]),
   };
 }

@@ -28,8 +28,8 @@ export function hostedBackup(backup: ApiBackup, fetch: true | string): HostedBac
     state: stateOf(backup),
     stateText: backup.state === '' ? 'not reported' : backup.state,
     ...defined({ created: backup.created, finished: backup.completed, encrypted }),
-    ...(where === '' ? {} : { where }),
-    ...(shortError === '' ? {} : { error: shortError }),
+    ...(where !== '' && { where }),
+    ...(shortError !== '' && { error: shortError }),
     fetch,
     facts: logFileName === '' ? [] : [['Log', logFileName]],
   };

@@ -54,7 +54,7 @@ export function ping(
         path: '/_ping',
         headers: { host: isIPv6(address) ? `[${address}]` : address, connection: 'close' },
         agent: false,
-        ...(ca.length === 0 ? {} : { ca: [...ca] }),
+        ...(ca.length > 0 && { ca: [...ca] }),
         checkServerIdentity: () => undefined,
         signal: over,
       },

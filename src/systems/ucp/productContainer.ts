@@ -58,7 +58,7 @@ export class ProductContainer {
               Binds: [SOCKET, ...binds],
               // Its output is the whole backup, and would be written to the manager's disk.
               LogConfig: { Type: 'none' },
-              ...(isSelinux ? { SecurityOpt: ['label=disable'] } : {}),
+              ...(isSelinux && { SecurityOpt: ['label=disable'] }),
             },
           },
           purpose,

@@ -41,7 +41,7 @@ function ofSwarm(step: RecoveryStep): RecoveryStep {
   const { handover: _, ...rest } = step;
   return {
     ...rest,
-    ...(step.id === 'restore' ? { title: 'Restore missing objects of the swarm' } : {}),
+    ...(step.id === 'restore' && { title: 'Restore missing objects of the swarm' }),
     detail: `${step.detail} This needs a backup of the swarm itself, from a cluster with "system": "swarm" on the same engines.`,
   };
 }

@@ -46,7 +46,7 @@ export async function planUcpRestore(
   return {
     items: planLines(facts),
     ...defined({ noSafetyBackup: why }),
-    ...(isUninstallChosen(facts) ? { removesFirst: true } : {}),
+    ...(isUninstallChosen(facts) && { removesFirst: true }),
   };
 }
 
@@ -76,8 +76,8 @@ async function readRestoreFacts(
     backup: {
       version: manifest?.system.version,
       instance: source['instance'],
-      ...(Array.isArray(sans) && sans.length > 0 ? { sans: sans.map(String) } : {}),
-      ...(typeof rule === 'string' && sound === true ? { rule } : {}),
+      ...(Array.isArray(sans) && sans.length > 0 && { sans: sans.map(String) }),
+      ...(typeof rule === 'string' && sound === true && { rule }),
     },
     images,
     repositoryOf,
@@ -212,7 +212,7 @@ async function explained(
     if (!isProduct && !before.uninstalled) return error;
     return ucpErrors.restoreRefused({
       message: `${image.reference} did not restore the backup: ${why} Nothing was restored.${uninstalled}`,
-      ...(isSilent ? { next: NEXT_AFTER_SILENCE } : {}),
+      ...(isSilent && { next: NEXT_AFTER_SILENCE }),
       cause: error,
     });
   }

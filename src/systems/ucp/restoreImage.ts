@@ -74,7 +74,7 @@ export function decideImage(facts: Facts): ImageDecision {
   const canForce = isAtLeast(image.version, 3, 2);
   const accepted = canForce && facts.accepted.has(VERSION_DIFFERS);
   const line = differs(facts, image, version, { canForce, accepted });
-  return { ...(accepted ? { image } : {}), force: accepted, lines: [...lines, line] };
+  return { ...(accepted && { image }), force: accepted, lines: [...lines, line] };
 }
 
 function unknown(facts: Facts, questions: PlanQuestion[]): ImageDecision {
@@ -116,9 +116,9 @@ function versionQuestion({ images, answers }: Facts): PlanQuestion {
     answer: 'version',
     title: 'Version that made the backup',
     ...defined({ value: only }),
-    ...(versions.length === 0
-      ? {}
-      : { options: versions.map((version) => ({ value: version, label: version })) }),
+    ...(versions.length > 0 && {
+      options: versions.map((version) => ({ value: version, label: version })),
+    }),
   };
 }
 
@@ -195,7 +195,7 @@ function differs(
       : canForce
         ? `${rule} UCP refuses this unless it is forced, and the result may be unusable.`
         : `${rule} UCP refuses it.`,
-    ...(canForce ? { acceptable: true } : {}),
+    ...(canForce && { acceptable: true }),
     questions: imageQuestion(facts, image),
   };
 }

@@ -136,7 +136,7 @@ function certificateNames(facts: RestoreFacts): PlanLine[] {
             severity: 'info',
             code: 'ucp.namesAdded',
             title: `These names are added to the certificate: ${asked.join(', ')}`,
-            ...(left.length === 0 ? { questions } : {}),
+            ...(left.length === 0 && { questions }),
           },
         ];
   if (left.length === 0) return told;

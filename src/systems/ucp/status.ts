@@ -37,12 +37,10 @@ export async function readStatus(
   return {
     ...defined({ version }),
     ...swarm,
-    ...(isHealthy
-      ? {}
-      : {
-          health: swarm.health === 'noLeader' ? 'noLeader' : 'degraded',
-          reason: reasons.join(' '),
-        }),
+    ...(!isHealthy && {
+      health: swarm.health === 'noLeader' ? 'noLeader' : 'degraded',
+      reason: reasons.join(' '),
+    }),
     servers:
       voters.size === 0
         ? []

@@ -153,7 +153,7 @@ export async function uninstallProduct(
         command: 'uninstall-ucp',
         args: uninstallArguments(instance, keepsNetworkPlugin),
         // docs.mirantis.com/mke/3.8/cli-ref/mke-cli-uninstall.html
-        ...(isAtLeast(version, 3, 3) ? { binds: ['/var/log:/var/log'] } : {}),
+        ...(isAtLeast(version, 3, 3) && { binds: ['/var/log:/var/log'] }),
         secrets: [],
         purpose: `uninstall ${name}`,
         // Its own limit is the one that counts.

@@ -40,7 +40,7 @@ export async function readyEnvironment(
       what: `the ${noun} of ${id}`,
       path: href === undefined ? own : api.path(href),
       // Resuming takes none.
-      ...(operation === 'activate' ? { body: {} } : {}),
+      ...(operation === 'activate' && { body: {} }),
       type: `environment.${operation}`,
       environment: id,
     });

@@ -22,7 +22,7 @@ export async function upsunContents(
         const { id } = environment;
         return itemOf(environment, backups.get(id), failures.get(id), now);
       }),
-      ...(warnings.length === 0 ? {} : { warning: warnings.join(' ') }),
+      ...(warnings.length > 0 && { warning: warnings.join(' ') }),
     },
   ];
 }

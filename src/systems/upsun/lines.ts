@@ -74,7 +74,7 @@ function inactiveLine(
         answer: operation,
         title: `${verb} ${id} first?`,
         options: YES_NO,
-        ...(isAgreed ? { value: 'yes' } : {}),
+        ...(isAgreed && { value: 'yes' }),
         action: `${verb} ${id} first`,
       },
     ],

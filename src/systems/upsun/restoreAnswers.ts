@@ -42,7 +42,7 @@ export function targetOf(
   const existing = all.find((each) => each.id === id);
   if (existing !== undefined) return { id, existing };
   const { branchFrom } = answers;
-  return { id, ...(branchFrom === undefined || branchFrom === '' ? {} : { branchFrom }) };
+  return { id, ...(branchFrom !== undefined && branchFrom !== '' && { branchFrom }) };
 }
 
 /**
@@ -57,10 +57,10 @@ export function restoreBody(
   const init = RESOURCES.map(({ value }) => value).find((value) => value === resources);
   return {
     environment_name: id,
-    ...(existing === undefined && branchFrom !== undefined ? { branch_from: branchFrom } : {}),
-    ...(code === 'no' ? { restore_code: false } : {}),
-    ...(resources === 'no' ? { restore_resources: false } : {}),
-    ...(init === undefined || init === 'no' ? {} : { resources: { init } }),
+    ...(existing === undefined && branchFrom !== undefined && { branch_from: branchFrom }),
+    ...(code === 'no' && { restore_code: false }),
+    ...(resources === 'no' && { restore_resources: false }),
+    ...(init !== undefined && init !== 'no' && { resources: { init } }),
   };
 }
 

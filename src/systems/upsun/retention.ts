@@ -142,7 +142,7 @@ export class UpsunRetention implements HostedRetention {
         ...kind,
         policy,
         isDefault,
-        ...(existing ? { existing: newestFirst(existing) } : {}),
+        ...(existing && { existing: newestFirst(existing) }),
       };
     });
     return { settings, known: { kinds: await Promise.all(kinds), editable } };
@@ -205,7 +205,7 @@ async function backupsOf(
   return backups.flatMap(({ id, created_at: created, status, automated, expires_at: expires }) => {
     if (created === undefined || status === 'DELETING' || status === 'DELETED') return [];
     const isAutomated = automated ?? expires !== undefined;
-    return [{ id, created, automated: isAutomated, group, ...(expires ? { expires } : {}) }];
+    return [{ id, created, automated: isAutomated, group, ...(expires && { expires }) }];
   });
 }
 

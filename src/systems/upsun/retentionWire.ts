@@ -55,7 +55,7 @@ export function policyOf(
       schedules,
       ...defined({ manualCount }),
       // What 0 means is not said; it is told of projects that have backups.
-      ...(maxBackups ? { maxBackups } : {}),
+      ...(maxBackups && { maxBackups }),
     },
     isDefault: false,
   };

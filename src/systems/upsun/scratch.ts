@@ -31,7 +31,7 @@ export async function upsunRehearsal(
   const parent = all.find(({ id }) => id === own);
   const answers = {
     ...{ target: NEW, name: place },
-    ...(parent !== undefined && isActive(parent) ? { branchFrom: own } : {}),
+    ...(parent !== undefined && isActive(parent) && { branchFrom: own }),
   };
   if (ref !== undefined) return { ref, place, answers };
   const newest = newestRestorable(await api.backups(own, signal));

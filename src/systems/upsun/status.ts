@@ -47,6 +47,6 @@ export async function upsunInventory(
   let count = 0;
   for (const list of backups.values()) count += list.length;
   return {
-    counts: { Environment: environments.length, ...(failures.size === 0 ? { Backup: count } : {}) },
+    counts: { Environment: environments.length, ...(failures.size === 0 && { Backup: count }) },
   };
 }

@@ -51,7 +51,7 @@ export async function openBucket(
     maxAttempts: 5,
     requestHandler: { connectionTimeout: REACHED_MS, socketTimeout: silence, ...agents },
     // With an agent of ours, the SDK sends this header but does not wait for the answer.
-    ...(Object.keys(agents).length === 0 ? {} : { expectContinueHeader: false }),
+    ...(Object.keys(agents).length > 0 && { expectContinueHeader: false }),
     streamCollector: collect,
     // Many services refuse the newer ones. What they accept is sent with each file.
     requestChecksumCalculation: 'WHEN_REQUIRED',

@@ -78,11 +78,11 @@ export class FileNotes {
         mode: (mode & 0o7777).toString(8).padStart(4, '0'),
         owner: `${uid}:${gid}`,
         modified: new Date(mtime * 1000).toISOString(),
-        ...(linkname === '' ? {} : { link: linkname }),
+        ...(linkname !== '' && { link: linkname }),
       },
       // A sparse one is not there as it is.
-      ...(this.at === undefined || sparse === true ? {} : { at: this.at }),
-      ...(type === 'hardlink' ? { sameAs: this.pathOf(entry.rawLink) } : {}),
+      ...(this.at !== undefined && sparse !== true && { at: this.at }),
+      ...(type === 'hardlink' && { sameAs: this.pathOf(entry.rawLink) }),
     });
   }
 

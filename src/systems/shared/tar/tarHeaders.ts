@@ -280,8 +280,8 @@ export function entryOf(block: Buffer, extensions: Extensions): TarEntry | strin
     ...numbers,
     linkname: textOf(rawLink),
     rawLink,
-    ...(isSparse ? { sparse: true } : {}),
-    ...(isDevice ? { device } : {}),
+    ...(isSparse && { sparse: true }),
+    ...(isDevice && { device }),
     ...defined({ xattrs }),
   };
 }

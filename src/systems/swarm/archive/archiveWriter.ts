@@ -222,8 +222,8 @@ class ArchiveWriter implements SwarmArchiveWriter {
     const summary: SwarmSummary = {
       finished: finished.toISOString(),
       contents: this.contents,
-      ...(this.incomplete.length === 0 ? {} : { incomplete: this.incomplete }),
-      ...(this.live.length === 0 ? {} : { readLive: this.live }),
+      ...(this.incomplete.length > 0 && { incomplete: this.incomplete }),
+      ...(this.live.length > 0 && { readLive: this.live }),
     };
     await this.text(SUMMARY_MEMBER, toJson(summary));
     await this.text(SUMS_MEMBER, this.sums.join(''));

@@ -113,11 +113,11 @@ class ReportFacts {
       facts: {
         ...(manifest !== undefined && factsOf(manifest, incomplete)),
         ...defined({ headSha256: reader.head.sha256 }),
-        ...(reader.contents.length === 0 ? {} : { contents: reader.contents.map(sumOf) }),
-        ...(reasons.length === 0 ? {} : { refused: reasons }),
-        ...(this.lostTimes.size === 0
-          ? {}
-          : { lostTimes: [...this.lostTimes].map(([folder, count]) => `${count} ${folder}`) }),
+        ...(reader.contents.length > 0 && { contents: reader.contents.map(sumOf) }),
+        ...(reasons.length > 0 && { refused: reasons }),
+        ...(this.lostTimes.size > 0 && {
+          lostTimes: [...this.lostTimes].map(([folder, count]) => `${count} ${folder}`),
+        }),
       },
       contentBytes,
     };

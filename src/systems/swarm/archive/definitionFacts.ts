@@ -37,7 +37,7 @@ export function listDefinitions(definitions: readonly Definition[]): ListedDefin
     if (own.kind === 'service') return { ...own, service: serviceFacts(value, networks) };
     if (own.kind === 'container') return { ...own, container: containerFacts(value) };
     const detail = detailOf(own.kind, value);
-    return { ...own, ...(detail === '' ? {} : { detail }) };
+    return { ...own, ...(detail !== '' && { detail }) };
   });
 }
 

@@ -30,7 +30,7 @@ export function decideFile(definition: Definition, planning: Planning): Decision
     const asks = {
       title: `Content of the file ${path}`,
       given,
-      ...(given && payload === stored ? { stored: true } : {}),
+      ...(given && payload === stored && { stored: true }),
     };
     if (given) return { action: 'create', reason, asks };
     return {

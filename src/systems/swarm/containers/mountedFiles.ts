@@ -84,7 +84,7 @@ export async function readMountedFiles(
         Spec: {
           Name: fileName(path),
           Labels: { [PROJECT_LABEL]: project },
-          ...(isSecret ? {} : { Data: file.bytes.toString('base64') }),
+          ...(!isSecret && { Data: file.bytes.toString('base64') }),
         },
         File: file.header,
         Containers: [nameOf(container)],

@@ -66,7 +66,7 @@ function withoutState(value: Value): Value {
     ...without(whole, ...VOLATILE),
     State: {
       ...picked(state, 'Status', 'Running', 'ExitCode'),
-      ...(Object.keys(health).length === 0 ? {} : { Health: health }),
+      ...(Object.keys(health).length > 0 && { Health: health }),
     },
     NetworkSettings: {
       Networks: Object.fromEntries(

@@ -138,7 +138,7 @@ function nameVolumes(value: JsonObject, host: JsonObject, naming: Naming): void 
         Type: 'volume',
         Source: textAt(mount, 'Name') ?? '',
         Target: target,
-        ...(mount.RW === false ? { ReadOnly: true } : {}),
+        ...(mount.RW === false && { ReadOnly: true }),
       },
     ];
   });

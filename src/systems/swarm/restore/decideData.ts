@@ -74,7 +74,7 @@ function needsOf(definition: Definition, { payloads, source }: Planning): Needs 
     asks: {
       title: `Value of secret ${definition.name}`,
       given,
-      ...(given && payload === stored ? { stored: true } : {}),
+      ...(given && payload === stored && { stored: true }),
     },
     given: given && problem === undefined,
     ...defined({ value: payload, problem }),

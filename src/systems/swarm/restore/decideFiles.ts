@@ -117,7 +117,7 @@ class FilePlan {
       return { action: 'conflict', code: CODES.differs, differences };
     }
     // What is in a folder stays.
-    return { action: 'update', differences, ...(is ? {} : { destructive: true }) };
+    return { action: 'update', differences, ...(!is && { destructive: true }) };
   }
 
   /** `The folder of this name with 3 files (12 kB)`. */

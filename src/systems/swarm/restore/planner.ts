@@ -175,14 +175,14 @@ class Plan implements Planning {
       kind,
       name,
       ...defined({ group: stack }),
-      ...(hasFixedName(definition) ? {} : { renamable: true }),
+      ...(!hasFixedName(definition) && { renamable: true }),
     };
     const decide = isMountedFile(definition) ? decideFile : DECIDE[kind];
     const decision = notRehearsed(definition, this.choices) ?? decide(definition, this);
     const change = this.withoutTwin(definition, {
       ...base,
       chosen: isChosen(this.choices, base),
-      ...(hasNewName(definition) ? { target: definition.name } : {}),
+      ...(hasNewName(definition) && { target: definition.name }),
       ...decision,
     });
     this.changes.push(change);

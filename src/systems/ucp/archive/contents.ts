@@ -128,7 +128,7 @@ export class UcpContents implements TarListener {
         sound: this.id !== undefined && holds,
         files,
         ...defined({ doubt }),
-        ...(unreadable.length === 0 ? {} : { unreadableCertificates: unreadable }),
+        ...(unreadable.length > 0 && { unreadableCertificates: unreadable }),
       },
       contentBytes,
     };

@@ -54,7 +54,7 @@ export class HelperContainers {
             Type: 'bind',
             Source: mount.folder,
             // What is to be written there may be the first in its folder.
-            ...(mount.writable === true ? { BindOptions: { CreateMountpoint: true } } : {}),
+            ...(mount.writable === true && { BindOptions: { CreateMountpoint: true } }),
           };
     const mounts = [{ ...source, Target: TARGET, ReadOnly: mount.writable !== true }];
     const Id = await this.#make({}, mounts, 'make a container to reach a volume through', signal);

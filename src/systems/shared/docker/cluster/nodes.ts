@@ -105,7 +105,7 @@ function healthByNodes(nodes: SwarmNode[], manager: NodeEngine): Omit<ClusterSta
     const voter = node.ManagerStatus !== undefined;
     return {
       name: names.get(node.ID) ?? node.ID,
-      ...(address ? { address } : {}),
+      ...(address && { address }),
       leader: node.ManagerStatus?.Leader === true,
       voter,
       healthy: isUp(node) && (!voter || reachable(node)),
@@ -122,7 +122,7 @@ function healthByNodes(nodes: SwarmNode[], manager: NodeEngine): Omit<ClusterSta
     ...sentence(lostNames(false), 'node', 'down'),
   ];
   return {
-    ...(leader?.ManagerStatus?.Addr ? { leader: leader.ManagerStatus.Addr } : {}),
+    ...(leader?.ManagerStatus?.Addr && { leader: leader.ManagerStatus.Addr }),
     ...(leader === undefined
       ? { health: 'noLeader', reason: `${manager.node} reports that the swarm has no leader.` }
       : alive < quorum.needed

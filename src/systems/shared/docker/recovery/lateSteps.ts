@@ -91,12 +91,11 @@ function joinOthers(situation: Situation): RecoveryStep {
       'availability of its old entry are carried over while that entry is there. Three managers survive the loss of one, five of two. ' +
       'The token is a secret: the first command prints it in your own terminal.',
     state: outsiders.length > 0 ? 'next' : managers.all >= 3 ? 'done' : 'optional',
-    ...(lead !== undefined && outsiders.length === 0 && managers.all < 3
-      ? {
-          reason:
-            'No further engine of this entry answers; add machines by hand with the commands.',
-        }
-      : {}),
+    ...(lead !== undefined &&
+      outsiders.length === 0 &&
+      managers.all < 3 && {
+        reason: 'No further engine of this entry answers; add machines by hand with the commands.',
+      }),
     destructive: true,
     consequence:
       'On the engine that leaves, the containers of the old swarm’s services are stopped; its volumes stay.',

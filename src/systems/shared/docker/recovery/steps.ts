@@ -41,12 +41,10 @@ function look(situation: Situation): RecoveryStep {
       'The state of all configured engines is read. List the engines of all managers under `engines`, ' +
       'because the managers that are not listed may still have a quorum.',
     state: answers ? 'done' : 'next',
-    ...(answers
-      ? {}
-      : {
-          reason:
-            'No engine responds. Start at least one manager (systemctl start docker) or fix the connection, then refresh.',
-        }),
+    ...(!answers && {
+      reason:
+        'No engine responds. Start at least one manager (systemctl start docker) or fix the connection, then refresh.',
+    }),
     destructive: false,
     automatic: false,
     commands: ['docker info', 'docker node ls'],
@@ -99,7 +97,7 @@ function copyRaft({ lead, leaderless, locked, engines }: Situation): RecoverySte
       'taken back. The safe way is with the engine stopped, by hand; a backup with the part "Raft state" copies it ' +
       'while the engine runs.',
     state: needed || lead !== undefined ? 'optional' : 'waiting',
-    ...(engines.every((e) => e.state === 'silent') ? { reason: 'No engine answers.' } : {}),
+    ...(engines.every((e) => e.state === 'silent') && { reason: 'No engine answers.' }),
     destructive: false,
     consequence: 'Containers on that machine stop while the engine is stopped.',
     automatic: false,
@@ -204,7 +202,7 @@ function forceNewCluster(situation: Situation): RecoveryStep {
       'one did not is lost.' +
       (others.length > 0 ? ` Forgotten: ${others.join(', ')}.` : ''),
     automatic: true,
-    ...(questions.length > 0 ? { questions } : {}),
+    ...(questions.length > 0 && { questions }),
     commands: [
       ...(first === undefined ? [] : [`# on ${commentText(first.name)}`]),
       `docker swarm init --force-new-cluster --advertise-addr ${shellWord(address)}`,
