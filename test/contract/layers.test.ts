@@ -94,7 +94,7 @@ describe('the layers', () => {
       'systems/swarm/pause/ownContainer.ts',
       'systems/swarm/raftState.ts',
       'vault/process.ts',
-      'vscode/commands/companion.ts',
+      'vscode/commands/createBackup.ts',
     ]);
   });
 

@@ -1,7 +1,7 @@
 import type { ConnectedCluster, AdapterPlaces, HostedAdapter } from '../../core/ports';
 import { DcosConnections } from './connections';
 import { exportGroups, liveText } from './export';
-import { readContents } from './exportContents';
+import { readContents } from './export';
 import { hostedBackups } from './hosted';
 import { planDcosBackup } from './plans';
 import { readStatus, countInventory } from './status';

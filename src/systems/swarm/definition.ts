@@ -1,18 +1,33 @@
 import * as z from 'zod';
-import type { SystemDefinition } from '../../core/ports';
-import { swarmFiles } from './archive/format';
-import { DEFINITION_KINDS } from './archive/layout';
+import type { FormatInfo, SystemDefinition } from '../../core/ports';
 import {
   bindingOf,
   dockerConnectionFields,
   dockerPathFields,
-  warningsOf,
-  enginesField,
   engineEntries,
+  enginesField,
+  warningsOf,
 } from '../shared/docker/engine/fields';
 import { swarmSetup } from '../shared/docker/setup';
+import { nameField } from '../shared/tar/tarHeaders';
+import { DEFINITION_KINDS, MANIFEST_MEMBER, SWARM_ENDING } from './archive/layout';
 import { swarmByHand } from './byHand';
 import { dumpsField } from './dumps/commands';
+
+/** The archive of a swarm: layout.ts. */
+const swarmFiles: FormatInfo = {
+  id: 'swarm',
+  ending: SWARM_ENDING,
+  packing: 'tar',
+  editors: ['clusterBackup.swarmArchive'],
+  identify(head) {
+    const isOurs =
+      nameField(head) === MANIFEST_MEMBER &&
+      /^\s*\{\s*"format":\s*"cluster-backup\/swarm"/.test(head.toString('utf8', 512, 1024));
+    return isOurs ? { id: 'swarm', title: 'Swarm backup' } : undefined;
+  },
+  load: async () => (await import('./archive/checker')).swarmFormat,
+};
 
 const seconds = z.number().positive().max(86_400);
 const path = z.string().min(1);

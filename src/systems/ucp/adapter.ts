@@ -1,15 +1,22 @@
-import type { AdapterPlaces, ConnectedCluster, WholeAdapter } from '../../core/ports';
+import { defined } from '../../core/defined';
+import type { ClusterStatus, Inventory } from '../../core/model';
+import type { AdapterPlaces, ConnectedCluster, RunContext, WholeAdapter } from '../../core/ports';
+import { capitalised } from '../../text/figures';
 import type { Environment } from '../shared/docker/cluster/engines';
+import { swarmHealth } from '../shared/docker/cluster/nodes';
 import { startBackup } from './backup';
 import { planUcpBackup } from './backupPlan';
 import { checkRestored } from './checkRestored';
 import { UcpConnections } from './connections';
 import { readContents } from './contents';
+import { ucp } from './definition';
 import { hostedBackups } from './hosted';
+import { volumesSchema } from './installed';
 import { interruptedRuns, resumeRuns } from './leftovers';
+import { candidates, hindrance, readManagers, type UcpManagers } from './managers';
 import { readUcpRecovery, takeUcpRecoveryStep } from './recovery';
-import { sendRestore, planUcpRestore } from './restore';
-import { countInventory, readStatus } from './status';
+import { planUcpRestore, sendRestore } from './restore';
+import { versionOf } from './versions';
 
 /** Docker UCP and Mirantis MKE: the product's own container, run through the Engine API, and its HTTP API. */
 export function createUcpAdapter(
@@ -34,4 +41,97 @@ export function createUcpAdapter(
     recover: (step, answers, context) => takeUcpRecoveryStep(ucp, step, answers, context),
     close: () => ucp.close(),
   };
+}
+
+/**
+ * Asks the managers how they are.
+ *
+ * @throws `docker.*` when the main engine can't be reached
+ */
+async function readStatus(
+  connections: UcpConnections,
+  context: RunContext,
+): Promise<ClusterStatus> {
+  const found = await readManagers(connections, context);
+  const { reached, nodes, managers, version } = found;
+  const warnings = [...ucp.warnings(connections.connection), ...warningsOf(found)];
+  const swarm = swarmHealth(reached, nodes);
+  const ill = managers
+    .filter(({ engine }) => engine !== undefined)
+    .flatMap((one) => hindrance(one) ?? []);
+  const reasons = [
+    ...(swarm.reason === undefined ? [] : [swarm.reason]),
+    ...(version === undefined
+      ? [`UCP is not installed on ${reached.main.node}.`]
+      : ill.map((reason) => `${capitalised(reason)}.`)),
+  ];
+  const isHealthy = swarm.health === 'healthy' && reasons.length === 0;
+  const voters = new Set(nodes?.filter((n) => n.ManagerStatus !== undefined).map(({ ID }) => ID));
+  const lame = new Set(managers.filter((one) => isLame(one)).map(({ name }) => name));
+  return {
+    ...defined({ version }),
+    ...swarm,
+    ...(!isHealthy && {
+      health: swarm.health === 'noLeader' ? 'noLeader' : 'degraded',
+      reason: reasons.join(' '),
+    }),
+    servers:
+      voters.size === 0
+        ? []
+        : swarm.servers
+            .filter(({ voter }) => voter)
+            .map((server) => ({
+              ...server,
+              healthy: server.healthy && !lame.has(server.name),
+            })),
+    warnings,
+  };
+}
+
+/** Counts volumes, in the words of the archive's checker: those that a backup would take. */
+async function countInventory(
+  connections: UcpConnections,
+  context: RunContext,
+): Promise<Inventory> {
+  const found = await readManagers(connections, context);
+  // Later ones write dumps of what the volumes hold: there is nothing to compare.
+  if (!takesAll(found.version)) return { counts: {} };
+  const { engine } = candidates(found)[0] ?? { engine: found.reached.main };
+  const filters = JSON.stringify({ name: ['ucp-'] });
+  const request = {
+    query: { filters },
+    purpose: 'count the volumes of UCP',
+    signal: context.signal,
+  };
+  const { Volumes } = await engine.engine.json('/volumes', request, volumesSchema);
+  const names = (Volumes ?? []).map(({ Name }) => Name);
+  return {
+    counts: {
+      Volume: names.filter((name) => name.startsWith('ucp-')).length,
+    },
+  };
+}
+
+function takesAll(version: string | undefined): boolean {
+  try {
+    return version !== undefined && versionOf(version).rule === 'older';
+  } catch {
+    return false;
+  }
+}
+
+function isLame({ engine, controller }: UcpManagers['managers'][number]): boolean {
+  return engine !== undefined && controller?.healthy !== true;
+}
+
+function warningsOf({ reached, managers }: UcpManagers): string[] {
+  const versions = new Set(managers.flatMap(({ controller }) => controller?.version ?? []));
+  return [
+    ...reached.unreached.map(
+      ({ where, node, reason }) => `The engine of ${node ?? where} is not available: ${reason}`,
+    ),
+    ...(versions.size > 1
+      ? [`The managers run different versions of UCP: ${[...versions].sort().join(', ')}.`]
+      : []),
+  ];
 }

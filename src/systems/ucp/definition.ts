@@ -1,7 +1,13 @@
 import * as z from 'zod';
-import { defined } from '../../core/defined';
 import { secretReferenceSchema } from '../../core/config/secrets';
-import type { SetupQuestion, SystemDefinition } from '../../core/ports';
+import { defined } from '../../core/defined';
+import type {
+  FormatInfo,
+  HandRestore,
+  HandStep,
+  SetupQuestion,
+  SystemDefinition,
+} from '../../core/ports';
 import {
   bindingOf,
   dockerConnectionFields,
@@ -11,8 +17,61 @@ import {
   warningsOf,
 } from '../shared/docker/engine/fields';
 import { swarmSetup } from '../shared/docker/setup';
-import { ucpFiles } from './archive/format';
-import { ucpByHand } from './byHand';
+import { BLOCK, isTar } from '../shared/tar/tarHeaders';
+import { TarReader } from '../shared/tar/tarReader';
+import { UCP_ENDING, UCP_FOLDER, volumeOf } from './archive/layout';
+import { vendorRepository, versionParts } from './productImages';
+
+/** Restores a backup with the image of UCP or MKE. It runs on the manager itself, so its address is that of the machine. */
+function ucpByHand({ plain, version = 'VERSION' }: HandRestore): HandStep[] {
+  const parts = versionParts(version);
+  const image = `${parts === undefined ? 'mirantis/ucp' : vendorRepository(parts)}:${version}`;
+  return [
+    {
+      title: 'Restore it on a manager without UCP or MKE',
+      commands: `docker --host unix:///var/run/docker.sock container run --rm -i --name ucp --log-driver none \\
+  -v /var/run/docker.sock:/var/run/docker.sock ${image} restore < ${plain}`,
+      note: 'Run this on the manager itself: it restores to the engine of the machine that it runs on. It does not restore the services and volumes of the swarm.',
+    },
+  ];
+}
+
+/** DTR 2.x and MSR 2.x, as their documentation and users list it: `dtr-backup-v2.9.4-online/rethink/…`. */
+const DTR_FOLDER = /^dtr-backup-v\d/;
+
+/** The backup of Docker UCP and Mirantis MKE: layout.ts. */
+const ucpFiles: FormatInfo = {
+  id: 'ucp',
+  ending: UCP_ENDING,
+  packing: 'tar',
+  // The product's own files have no name that tells: any tar may be one.
+  editors: ['clusterBackup.ucpArchive', 'clusterBackup.ucpTar'],
+  identify(head) {
+    const folder = isTar(head) ? firstFolder(head) : '';
+    if (UCP_FOLDER.test(folder)) return { id: 'ucp', title: 'UCP or MKE backup' };
+    if (DTR_FOLDER.test(folder)) return { id: 'dtr', title: 'DTR or MSR backup' };
+    return undefined;
+  },
+  load: async () => (await import('./archive/checker')).ucpFormat,
+};
+
+/** The first entry of a tar, or the first below `./`: one of the product's volumes. */
+function firstFolder(head: Buffer): string {
+  let folder = '';
+  const reader = new TarReader(
+    { entry: ({ path }) => (folder ||= volumeOf(path)) },
+    { what: 'The file', filled: true },
+  );
+  try {
+    // Header by header: what comes behind the first volume does not matter, damaged or not.
+    for (let at = 0; at < head.length && folder === ''; at += BLOCK) {
+      reader.push(head.subarray(at, at + BLOCK));
+    }
+  } catch {
+    return '';
+  }
+  return folder;
+}
 
 const API: readonly SetupQuestion[] = [
   {

@@ -1,21 +1,25 @@
+import { defined } from '../../core/defined';
+import type { ClusterStatus, Inventory } from '../../core/model';
 import type {
   AdapterPlaces,
   ConnectedCluster,
   HostedAdapter,
   HostedBackups,
+  RunContext,
 } from '../../core/ports';
-import { planUpsunBackup } from './backupPlan';
+import { planUpsunBackup } from './create';
 import { UpsunConnections } from './connection';
 import { upsunContents } from './contents';
 import { createUpsunBackup } from './create';
+import { isActive, shownOf } from './environments';
 import { upsunOptions } from './finding';
-import { listBackups } from './listing';
+import { listBackups, readHoldings } from './listing';
 import { planUpsunRemove, removeUpsunBackup } from './remove';
 import { restoreUpsunBackup } from './restore';
-import { planUpsunRestore } from './restorePlan';
+import { planUpsunRestore } from './restore';
 import { UpsunRetention } from './retention';
-import { upsunRehearsal, removeUpsunRehearsal } from './scratch';
-import { upsunInventory, upsunStatus } from './status';
+import { removeUpsunRehearsal, upsunRehearsal } from './scratch';
+import type { Project } from './wire';
 
 /** Upsun and Platform.sh: backups of a project's environments, over the REST API. */
 export const createUpsunAdapter = (
@@ -47,5 +51,47 @@ function hostedBackups(upsun: UpsunConnections): HostedBackups {
     removeRehearsal: (place, context) => removeUpsunRehearsal(upsun, place, context),
     planRemove: (ref, context) => planUpsunRemove(upsun, ref, context),
     remove: (ref, context) => removeUpsunBackup(upsun, ref, context),
+  };
+}
+
+/** Codes of a project that is of no use (`Project.status.code`; the description lists none, `OrganizationProject` does). */
+const UNWELL = /suspend|fail|delet/i;
+
+/** How the project is. */
+async function upsunStatus(
+  upsun: UpsunConnections,
+  { signal }: RunContext,
+): Promise<ClusterStatus> {
+  const api = await upsun.api();
+  const [project, all] = await Promise.all([api.readProject(signal), api.environments(signal)]);
+  const { shown, warnings: missing } = shownOf(all, upsun.connection.environments);
+  const reason = unwell(project);
+  return {
+    ...defined({ title: project.title, datacenter: project.region }),
+    health: reason === undefined ? 'healthy' : 'degraded',
+    ...defined({ reason }),
+    servers: [],
+    warnings: [
+      ...missing,
+      ...(shown.some(isActive) ? [] : ['No environment is active, so none can be backed up.']),
+    ],
+  };
+}
+
+function unwell({ status, subscription }: Project): string | undefined {
+  if (status?.code !== undefined && UNWELL.test(status.code)) {
+    const said = status.message === undefined ? '' : `: ${status.message.replace(/\.$/, '')}`;
+    return `The project is "${status.code}"${said}.`;
+  }
+  return subscription?.suspended === true ? "The project's subscription is suspended." : undefined;
+}
+
+/** What there is of it, counted; backups only where every environment could be asked. */
+async function upsunInventory(upsun: UpsunConnections, context: RunContext): Promise<Inventory> {
+  const { environments, backups, failures } = await readHoldings(upsun, context);
+  let count = 0;
+  for (const list of backups.values()) count += list.length;
+  return {
+    counts: { Environment: environments.length, ...(failures.size === 0 && { Backup: count }) },
   };
 }

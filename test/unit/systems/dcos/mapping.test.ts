@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { atWork, hostedBackup, labelOf } from '../../../../src/systems/dcos/hostedBackup';
 import { versionLines } from '../../../../src/systems/dcos/plans';
-import { RestoreWatch } from '../../../../src/systems/dcos/restoreWatch';
+import { RestoreWatch } from '../../../../src/systems/dcos/hosted';
 import { backupSchema, backupsSchema, errorWords } from '../../../../src/systems/dcos/wire';
 
 const UUID = '0f8fad5b-d9cb-469f-a165-70867728950e';

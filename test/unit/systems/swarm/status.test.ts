@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readStatus } from '../../../../src/systems/swarm/status';
+import { readStatus } from '../../../../src/systems/swarm/adapter';
 import { dockerErrors } from '../../../../src/systems/shared/docker/engine/errors';
 import type { RunContext } from '../../../../src/core/ports';
 import type { SwarmConnections } from '../../../../src/systems/swarm/connections';
