@@ -1,14 +1,12 @@
 import { defined } from '../core/defined';
-import { lacksText, readLiveText } from '../core/model';
 import type { Backup, Manifest } from '../core/model';
 import type { VaultProblem } from '../core/ports';
-import { listed } from '../core/sheet';
 import type { PolicyFacts } from '../sheets/backup';
-import { bytesText } from '../text/figures';
+import { newBackupSheet } from '../sheets/result';
+import { warningsOf } from '../sheets/row';
 import type { FoundBackup } from './backups';
 import type { Cli } from './cli';
 import { EXIT } from './cliErrors';
-import { encryptionText, holdsText } from '../text/terminal';
 
 /** A backup as `--json` has it. Fields may be added, never changed. */
 export interface BackupDocument {
@@ -43,28 +41,12 @@ export function unreadableDocument(problems: readonly VaultProblem[]) {
  */
 export function tellBackup(cli: Cli, done: string, backup: Backup, vault: string): void {
   const { out } = cli;
-  const { manifest } = backup;
-  const { incomplete, readLive } = manifest;
-  const flaws = [
-    readLive && `not fully consistent. ${readLiveText(readLive)}`,
-    incomplete && `incomplete. ${lacksText(incomplete)}`,
-  ];
-  for (const flaw of listed(flaws)) {
+  const sheet = newBackupSheet(done, backup);
+  for (const warning of warningsOf(sheet)) {
     cli.outcome.exit = EXIT.incomplete;
-    out.alert(`The backup of "${manifest.cluster}" is ${flaw}`);
+    out.alert(warning);
   }
   out.document({ backup: backupDocument({ backup, vault }) });
-  if (out.options.quiet) {
-    out.text(`${manifest.id}\n`);
-    return;
-  }
-  const facts = [
-    manifest.id,
-    bytesText(manifest.bytes),
-    holdsText(manifest.snapshot?.index, manifest.counts),
-    incomplete === undefined ? 'verified' : 'verified, INCOMPLETE',
-    `encrypted: ${encryptionText(manifest.encryption)}`,
-  ];
-  out.text(`${done}: ${listed(facts).join(', ')}\n${backup.path}\n`);
-  for (const note of manifest.notes ?? []) out.note(`Note: ${note}`);
+  if (out.options.quiet) out.text(`${backup.manifest.id}\n`);
+  else out.result(sheet);
 }

@@ -52,15 +52,15 @@ export function choicesOf(options: ChoiceOptions): RestoreChoices {
     ...(answer ?? []),
     ...(initSwarm === undefined ? [] : [['initSwarm', initSwarm] satisfies Pair]),
   ];
-  return {
-    ...defined({ only, except, conflict }),
-    ...(conflictOf !== undefined && {
-      conflicts: Object.fromEntries(conflictOf) as Record<string, ConflictPolicy>,
-    }),
-    ...(rename !== undefined && { rename: Object.fromEntries(rename) }),
-    ...defined({ accept }),
-    ...(answers.length === 0 ? {} : { answers: Object.fromEntries(answers) }),
-  };
+  return defined({
+    only,
+    except,
+    conflict,
+    conflicts: conflictOf && (Object.fromEntries(conflictOf) as Record<string, ConflictPolicy>),
+    rename: rename && Object.fromEntries(rename),
+    accept,
+    answers: answers.length === 0 ? undefined : Object.fromEntries(answers),
+  });
 }
 
 /**

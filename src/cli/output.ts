@@ -1,3 +1,4 @@
+import { defined } from '../core/defined';
 import type { ErrorInfo } from '../core/errors';
 import type { Log, ProgressUpdate } from '../core/ports';
 import { redact } from '../core/redact';
@@ -5,7 +6,7 @@ import type { Terminal } from './terminal';
 import { TerminalProgress } from './terminalProgress';
 import { printable } from '../text/escape';
 import type { Sheet } from '../core/sheet';
-import { renderSheet } from './renderSheet';
+import { renderResult, renderSheet } from './renderSheet';
 
 export interface OutputOptions {
   /** Machines read: stdout holds one JSON document, stderr JSON lines. */
@@ -54,6 +55,13 @@ export class Output {
   /** A sheet, or a part of one, for people; says nothing with --json. */
   sheet(sheet: Partial<Sheet>, now = new Date()): void {
     if (!this.options.json) this.text(this.sheetText(sheet, now));
+  }
+
+  /** The result of a command in a line, and its remarks; says nothing with --json. */
+  result(sheet: Sheet): void {
+    const { lines, remarks } = renderResult(sheet);
+    this.text(`${lines.join('\n')}\n`);
+    for (const remark of remarks) this.note(remark);
   }
 
   /** A sheet as wide as the terminal. Secrets are masked first, because wrapping could split them. */
@@ -122,7 +130,7 @@ export class Output {
         category,
         message,
         next,
-        ...(detail !== undefined && { detail: this.masked(detail) }),
+        ...defined({ detail: detail && this.masked(detail) }),
       });
       return;
     }

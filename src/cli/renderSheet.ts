@@ -1,5 +1,6 @@
 import { knownFacts, listed, sortRows, totalsOf } from '../core/sheet';
 import type { Cell, Column, Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
+import { resultLine } from '../sheets/row';
 import { printable } from '../text/escape';
 import { ageText, bytesText, counted } from '../text/figures';
 import { longest, timeText } from '../text/terminal';
@@ -28,6 +29,23 @@ export function renderSheet(sheet: Partial<Sheet>, layout: Layout): string {
     [...(sheet.verdict ? noticeLines(sheet.verdict, layout) : []), ...optionLines(sheet)],
   ];
   return blocks.flatMap((lines) => (lines.length ? `${lines.join('\n')}\n` : [])).join('\n');
+}
+
+/**
+ * The result of a command, never wrapped: scripts search in it. Warnings are left out.
+ *
+ * @returns `lines` for stdout: one line, and the names and paths to copy; `remarks` for stderr
+ */
+export function renderResult(sheet: Sheet): { lines: string[]; remarks: string[] } {
+  const codes = knownFacts(sheet.facts).filter(([, , { as, row }]) => as === 'code' && !row);
+  const notes = listed(sheet.notices).flatMap(({ tone, badge, title }) =>
+    tone === 'info' ? listed([badge, title]).join(': ') : [],
+  );
+  const line = listed([sheet.verdict?.badge, resultLine(sheet)]).join('  ');
+  return {
+    lines: [line, ...codes.map(([, value]) => String(value))],
+    remarks: [...notes, ...optionLines(sheet).map((option) => option.trimStart())],
+  };
 }
 
 /** Wraps at spaces, but not within quotes: they may contain a command to copy. */
@@ -91,7 +109,7 @@ function tableLines(table: Table, layout: Layout): string[] {
   if (longest(lines) <= layout.width) return head.concat(lines);
   const entryLines = ([name = '', ...cells]: string[]) => {
     const named = cells.flatMap((cell, at) =>
-      cell ? `${columns[at + 1]?.title ?? ''}: ${cell}` : [],
+      cell ? [columns[at + 1]?.title, cell].filter(Boolean).join(': ') : [],
     );
     return [name, ...wrap(named.join(', '), layout, '  ')];
   };

@@ -1,15 +1,28 @@
 import { isStored } from '../core/operations/remove';
 import type { RemovePlan } from '../core/plan';
 import { listed } from '../core/sheet';
-import type { Fact, Sheet } from '../core/sheet';
+import type { Notice, Sheet } from '../core/sheet';
 import { bytesText, firstNames } from '../text/figures';
+import { backupSheet } from './backup';
+import { hostedFacts } from './hosted';
 import { planNotices } from './planLines';
 import { mainHostedFacts } from './restore';
 
 export type NamedRemoval = RemovePlan & { name: string; cluster: string };
 
-/** The question before backups are deleted in the editor, which has a trash. */
-export function removalSheet(plans: readonly NamedRemoval[]): Sheet {
+/** A terminal has room for all facts about a backup, and has no trash. */
+interface InTerminal {
+  vault: string;
+  /** What the groups of the platform are called. */
+  group?: string | undefined;
+  now: Date;
+}
+
+/** The question before backups are deleted. Its verdict is what happens to them. */
+export function removalSheet(
+  plans: readonly NamedRemoval[],
+  terminal?: InTerminal,
+): Sheet & { verdict: Notice } {
   const only = plans.length === 1 ? plans[0] : undefined;
   const stored = plans.map(({ backup }) => backup).filter(isStored);
   const hosted = plans.length - stored.length;
@@ -21,15 +34,30 @@ export function removalSheet(plans: readonly NamedRemoval[]): Sheet {
     hosted > 0 && `The platform deletes ${only ? 'it' : `${hosted} of them`} permanently.`,
   ]);
   const names = plans.map(({ name, cluster }) => `${name} (${cluster})`);
+  const about = only ? aboutBackup(only, terminal) : {};
   return {
     title: only
       ? `Delete backup "${only.name}" of cluster "${only.cluster}"?`
       : `Delete ${plans.length} backups?`,
-    facts: only ? factsOf(only) : [['Backups', firstNames(names, 12)]],
-    notices: [...planNotices([...lines.values()]), { tone: 'warning', title: effects.join(' ') }],
+    facts: [['Backups', firstNames(names, 12)]],
+    ...about,
+    notices: [...listed(about.notices), ...planNotices([...lines.values()])],
+    verdict: {
+      tone: 'warning',
+      title: terminal ? 'This permanently deletes the backup.' : effects.join(' '),
+    },
   };
 }
 
-function factsOf({ backup }: RemovePlan): Fact[] {
-  return isStored(backup) ? [['File', backup.manifest.file]] : mainHostedFacts(backup);
+function aboutBackup({ backup, cluster }: NamedRemoval, terminal?: InTerminal): Partial<Sheet> {
+  if (terminal === undefined) {
+    return { facts: isStored(backup) ? [['File', backup.manifest.file]] : mainHostedFacts(backup) };
+  }
+  if (isStored(backup)) {
+    const { facts, sections, notices, verdict } = backupSheet(backup, { vault: terminal.vault });
+    return { facts, sections, notices: [...listed(notices), verdict] };
+  }
+  // Also the result of a dry run, so it is not a question.
+  const title = `Plan: delete a backup on the platform of cluster "${cluster}"`;
+  return { title, facts: hostedFacts(backup, terminal, terminal.now) };
 }

@@ -21,3 +21,13 @@ export function rowFacts({ words, facts }: Pick<RowSheet, 'words' | 'facts'>, no
   });
   return [...new Set(listed([...(words ?? []), ...texts]))].filter(Boolean);
 }
+
+/** A result in one line: its title, and the facts of its row. */
+export function resultLine(sheet: Pick<Sheet, 'title' | 'facts'>): string {
+  const facts = rowFacts(sheet, new Date()).join(', ');
+  return facts === '' ? sheet.title : `${sheet.title}: ${facts}`;
+}
+
+export function warningsOf({ notices }: Pick<Sheet, 'notices'>): string[] {
+  return listed(notices).flatMap(({ tone, title }) => (tone === 'warning' ? title : []));
+}

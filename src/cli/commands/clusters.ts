@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { defined } from '../../core/defined';
 import { throwIfCancelled } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
@@ -53,7 +54,7 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
             vault,
             ...answers[index],
             backups: own.length,
-            ...(last !== undefined && { lastBackup: backupDocument(last) }),
+            ...defined({ lastBackup: last && backupDocument(last) }),
           };
         });
         throwIfCancelled(cli.context.signal);

@@ -1,12 +1,10 @@
 import type { Command } from 'commander';
 import { coreErrors } from '../../core/errors';
-import type { ContentsGroup, ContentsItem } from '../../core/model';
 import { clusterNamed } from '../configuration';
 import type { WithCli } from '../cli';
 import { resolved } from '../secrets';
-import { table } from '../../text/terminal';
-
-const STATES = { good: 'ok', warning: 'WARNING', bad: 'BAD', idle: '-', unknown: '-' } as const;
+import { contentsSheet } from '../../sheets/contents';
+import { warningsOf } from '../../sheets/row';
 
 export function contentsCommand(program: Command, withCli: WithCli): void {
   program
@@ -26,28 +24,9 @@ export function contentsCommand(program: Command, withCli: WithCli): void {
         const cluster = await resolved(cli, config);
         const groups = await (await cli.operations()).contents({ cluster }, cli.context);
         cli.out.document({ cluster: name, groups });
-        cli.out.text(groups.map(groupText).join('\n'));
-        // A list that is not whole must not look as if it were.
-        for (const { title, warning } of groups) {
-          if (warning !== undefined) cli.out.warn(`${title}: ${warning}`);
-        }
+        const sheet = contentsSheet(groups);
+        cli.out.sheet({ tables: sheet.tables });
+        for (const warning of warningsOf(sheet)) cli.out.warn(warning);
       }),
     );
-}
-
-function groupText({ title, items, warning }: ContentsGroup): string {
-  const head = title.toUpperCase();
-  const whole = warning === undefined ? '' : ' (INCOMPLETE LIST)';
-  if (items.length === 0) return `${head}${whole}  none\n`;
-  return table(
-    [{ title: `${head}${whole}` }, { title: 'STATE' }, { title: 'ID' }, { title: '' }],
-    rows(items, 0),
-  );
-}
-
-function rows(items: readonly ContentsItem[], depth: number): string[][] {
-  return items.flatMap(({ id, name, state, description, children }) => [
-    [`${'  '.repeat(depth)}${name}`, STATES[state], id, description ?? ''],
-    ...rows(children ?? [], depth + 1),
-  ]);
 }

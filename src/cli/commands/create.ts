@@ -3,10 +3,10 @@ import type { Command } from 'commander';
 import { announces, canPlace } from '../../core/backupQuestions';
 import { defined } from '../../core/defined';
 import { toErrorInfo } from '../../core/errors';
-import type { BackupScope, ItemSelector, BackupChoices, HostedBackup } from '../../core/model';
+import type { BackupScope, ItemSelector, BackupChoices } from '../../core/model';
 import { blockedBackup, checkLabel } from '../../core/operations/backup';
 import { whyNotCopied } from '../../core/policy/hosted';
-import type { BackupModeInfo, BackupPlan, SystemDefinition, Capabilities } from '../../core/ports';
+import type { BackupModeInfo, BackupPlan, SystemDefinition } from '../../core/ports';
 import { destructiveLines } from '../../core/restoreChoices';
 import { listText } from '../../text/figures';
 import { answerPlan } from '../answerPlan';
@@ -21,7 +21,7 @@ import { cancelled, copyNewBackups } from '../newBackups';
 import type { NewBackup } from '../newBackups';
 import { confirmByTyping, needConfirmation } from '../prompt';
 import { resolved } from '../secrets';
-import { hostedState } from '../../sheets/hosted';
+import { backedUp, newHostedSheet } from '../../sheets/result';
 
 interface Options {
   label?: string;
@@ -167,15 +167,18 @@ async function create(cli: Cli, name: string, options: Options): Promise<NewBack
     context,
   );
   if (backup === undefined) {
-    tellHosted(cli, name, hosted, system?.capabilities.hosted);
+    const { fetch: downloads, covers } = system?.capabilities.hosted ?? {};
+    const title = backedUp(`"${name}"`);
+    cli.out.document({ hosted });
+    if (cli.out.options.quiet) cli.out.text(`${hosted.id}\n`);
+    else cli.out.result(newHostedSheet(title, hosted, { cluster: name, downloads, covers }));
     const notCopied = system && whyNotCopied(system, mode);
     if (notCopied !== undefined && (config.policy?.copies ?? []).length > 0) {
       cli.out.note(notCopied);
     }
     return { config, id: hosted.id, isHosted: true };
   }
-  const done = system?.capabilities.exports === undefined ? 'Backed up' : 'Exported';
-  tellBackup(cli, `${done} "${name}"`, backup, config.vault);
+  tellBackup(cli, backedUp(`"${name}"`, system?.capabilities), backup, config.vault);
   const lost = await containerVault(cli.terminal, config);
   if (lost !== undefined) cli.out.alert(`${lost.message} ${lost.next}`);
   return { config, id: backup.manifest.id, isHosted: false };
@@ -260,35 +263,5 @@ function scopeOf(
       next: 'Keep at least one part.',
     });
   }
-  return { ...(part.length + noPart.length === 0 ? {} : { parts: taken }), ...defined({ only }) };
-}
-
-type Abilities = NonNullable<Capabilities['hosted']>;
-
-/** Says that the platform has made one and keeps it. */
-function tellHosted(
-  { out }: Cli,
-  cluster: string,
-  backup: HostedBackup,
-  { fetch: isFetched = false, covers }: Partial<Abilities> = {},
-): void {
-  out.document({ hosted: backup });
-  if (out.options.quiet) {
-    out.text(`${backup.id}\n`);
-    return;
-  }
-  const facts = [backup.id, hostedState(backup).word, backup.group, backup.where];
-  out.text(`Backed up "${cluster}": ${facts.filter((fact) => fact !== undefined).join(', ')}\n`);
-  if (backup.name !== backup.id) out.text(`${backup.name}\n`);
-  for (const [name, value] of backup.facts) if (name === 'Note') out.note(`Note: ${value}`);
-  if (covers !== undefined) out.note(`Covers: ${covers}`);
-  if (!isFetched) {
-    out.note('The backup is stored on the platform.');
-  } else if (backup.fetch === true) {
-    out.note(
-      `To download the backup to the vault, run "cluster-backup hosted download ${cluster} ${backup.id}".`,
-    );
-  } else if (backup.fetch !== undefined) {
-    out.note(`The backup can't be downloaded to the vault: ${backup.fetch}`);
-  }
+  return defined({ parts: part.length + noPart.length === 0 ? undefined : taken, only });
 }

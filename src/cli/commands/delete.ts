@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { planRemoval, refuseBlockedRemoval } from '../../core/operations/remove';
+import type { Notice } from '../../core/sheet';
 import { findAnyBackup } from '../backups';
 import type { FoundBackup } from '../backups';
 import { backupDocument } from '../backupText';
@@ -7,9 +8,8 @@ import type { Cli, WithCli } from '../cli';
 import { refOf } from '../hosted';
 import type { FoundHosted } from '../hosted';
 import { confirmByTyping, needConfirmation } from '../prompt';
-import { backupSheet } from '../../sheets/backup';
-import { hostedFacts } from '../../sheets/hosted';
-import { planNotices } from '../../sheets/planLines';
+import { nameOfBackup } from '../../sheets/backup';
+import { removalSheet } from '../../sheets/removal';
 
 interface Options {
   yes?: boolean;
@@ -38,30 +38,26 @@ export async function deleteFound(
   const { out, context } = cli;
   const operations = await cli.operations();
   const now = cli.services.clock.now();
-  const remove = async (id: string, params: Parameters<typeof operations.remove>[0]) => {
+  type Params = Parameters<typeof operations.remove>[0];
+  const remove = async (id: string, { title }: Notice, params: Params) => {
     const tail = id.slice(-6);
-    await confirmByTyping(
-      cli,
-      yes,
-      `This permanently deletes the backup. Type ${tail} to confirm: `,
-      tail,
-    );
+    await confirmByTyping(cli, yes, `${title} Type ${tail} to confirm: `, tail);
     await operations.remove(params, context);
   };
   if ('hosted' in found) {
     const { config, cluster, abilities, hosted } = found;
     const plan = await operations.planHostedRemove({ cluster, ref: refOf(hosted) }, context);
-    const title = `Plan: delete a backup on the platform of cluster "${config.name}"`;
-    const facts = hostedFacts(plan.backup, abilities, now);
-    out.sheet({ title, facts, notices: planNotices(plan.items) }, now);
+    const { id, name } = plan.backup;
+    const terminal = { vault: config.vault, group: abilities.group, now };
+    const { verdict, ...sheet } = removalSheet([{ ...plan, name, cluster: config.name }], terminal);
+    out.sheet(sheet, now);
     const blocked = plan.items.some(({ severity }) => severity === 'blocker');
     if (dryRun || blocked) {
       out.document({ plan, deleted: false });
       refuseBlockedRemoval(plan);
       return;
     }
-    const { id, name } = plan.backup;
-    await remove(id, { plans: [plan], cluster, vault: config.vault });
+    await remove(id, verdict, { plans: [plan], cluster, vault: config.vault });
     out.document({ plan, deleted: true });
     out.text(`\nDeleted ${id} (${name}).\n`);
     return;
@@ -69,12 +65,11 @@ export async function deleteFound(
   const { id, file, cluster } = found.backup.manifest;
   const vault = await cli.services.openVault(found.vault, context.log);
   const plans = planRemoval([found.backup], await vault.list(cluster), now);
-  if (!yes) {
-    out.note(out.sheetText(backupSheet(found.backup, { vault: found.vault }), now));
-    const notices = plans.flatMap(({ items }) => planNotices(items));
-    if (notices.length > 0) out.note(out.sheetText({ notices }));
-  }
-  await remove(id, { plans, vault: found.vault });
+  const name = nameOfBackup(found.backup.manifest);
+  const named = plans.map((plan) => ({ ...plan, name, cluster }));
+  const { verdict, ...sheet } = removalSheet(named, { vault: found.vault, now });
+  if (!yes) out.note(out.sheetText(sheet, now));
+  await remove(id, verdict, { plans, vault: found.vault });
   out.document({ deleted: backupDocument(found) });
   out.text(`Deleted ${id} (${file}).\n`);
 }

@@ -1,8 +1,22 @@
 import type { Command } from 'commander';
-import { fromErrorInfo } from '../../core/errors';
-import { lacksText } from '../../core/model';
+import {
+  coreErrors,
+  fromErrorInfo,
+  isClusterBackupError,
+  throwIfCancelled,
+} from '../../core/errors';
+import type { ErrorInfo } from '../../core/errors';
+import type { ClusterConfig } from '../../core/config/parse';
+import { policyBackup } from '../../core/policy/policyBackup';
+import { isUnwritable } from '../../core/operations/whereWritable';
+import { nextCheck } from '../../core/schedule/checks';
+import type { CheckRhythm } from '../../core/schedule/checks';
+import type { Verification } from '../../core/model';
+import type { Cli, WithCli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import type { WithCli } from '../cli';
+import { clustersWithPolicy } from '../clustersWithPolicy';
+import { resolvedDecryption } from '../secrets';
+import { counted } from '../../text/figures';
 import {
   chooseSource,
   decryptionOf,
@@ -11,9 +25,8 @@ import {
   withDecryptionOptions,
 } from '../source';
 import type { DecryptionOptions } from '../source';
-import { holdsText } from '../../text/terminal';
-import { verifyDue } from './verifyDue';
-import { bytesText, counted } from '../../text/figures';
+import { verificationSheet, verifiedSheet } from '../../sheets/result';
+import { warningsOf } from '../../sheets/row';
 
 interface Options extends DecryptionOptions {
   due?: boolean;
@@ -52,21 +65,107 @@ export function verifyCommand(program: Command, withCli: WithCli): void {
         ...(error === undefined ? { storedSha256 } : {}),
         report,
       });
-      if (error !== undefined) {
-        cli.out.text(`DAMAGED  ${source.name}\n`);
-        throw fromErrorInfo(error);
-      }
-      const records = report.stats.reduce((sum, row) => sum + row.count, 0);
-      const facts = [
-        bytesText(storedBytes),
-        // A format that knows no records has counts of its own.
-        records === 0 ? undefined : counted(records, 'record'),
-        holdsText(report.identity.index, report.counts),
-      ];
-      const { incomplete } = source.backup?.backup.manifest ?? {};
-      if (incomplete !== undefined)
-        cli.out.warn(`The backup is incomplete. ${lacksText(incomplete)}`);
-      cli.out.text(`OK  ${source.name}: ${facts.filter((f) => f !== undefined).join(', ')}\n`);
+      const sheet = verifiedSheet(source.name, result, source.backup?.backup.manifest.incomplete);
+      for (const warning of warningsOf(sheet)) cli.out.warn(warning);
+      cli.out.result(sheet);
+      if (error !== undefined) throw fromErrorInfo(error);
     }),
   );
+}
+
+interface Checked {
+  cluster: string;
+  id: string;
+  file: string;
+  verification: Verification;
+}
+
+/** Megabytes a second, where the policy says nothing. */
+const RATE = 50;
+
+/**
+ * Checks now what the agent would: all backups whose check is due by the policy, the oldest check first.
+ *
+ * @throws the first damage that was found, after all have been read
+ */
+async function verifyDue(cli: Cli, name: string | undefined, all: boolean): Promise<void> {
+  const clusters = (await clustersWithPolicy(cli, name, { all })).filter(
+    ({ policy }) => policy?.verify !== undefined,
+  );
+  if (clusters.length === 0) {
+    throw cliErrors.usage({
+      message: 'No policy has a schedule for verifying backups.',
+      next: 'Add "verify" to the policy, e.g. { "every": "30d" }.',
+    });
+  }
+  const checked: Checked[] = [];
+  let damage: ErrorInfo | undefined;
+  for (const cluster of clusters) {
+    const { verify } = cluster.policy ?? {};
+    if (verify === undefined) continue;
+    for await (const one of checksOf(cli, cluster, verify)) {
+      checked.push(one);
+      cli.out.result(verificationSheet(one.file, one.verification));
+      if (one.verification.result !== 'ok') damage ??= damageOf(one);
+    }
+  }
+  cli.out.document({ checked });
+  if (checked.length === 0) cli.out.note('No backups are due for verification.');
+  else cli.out.note(`${counted(checked.length, 'backup')} verified.`);
+  if (damage !== undefined) throw fromErrorInfo(damage);
+}
+
+async function* checksOf(
+  cli: Cli,
+  { name, vault: folder, ...config }: ClusterConfig,
+  rhythm: CheckRhythm,
+): AsyncGenerator<Checked> {
+  const operations = await cli.operations();
+  const vault = await cli.services.openVault(folder, cli.context.log);
+  const decryption = await availableDecryption(cli, { name, vault: folder, ...config });
+  // One that was left to another, or that can't be read, is not tried again in this run.
+  const tried = new Set<string>();
+  for (;;) {
+    throwIfCancelled(cli.context.signal);
+    const backups = (await vault.list(name)).filter(({ manifest }) => !tried.has(manifest.id));
+    const next = nextCheck(rhythm, backups.map(policyBackup), cli.services.clock.now());
+    const manifest = backups.find((one) => one.manifest.id === next?.id)?.manifest;
+    if (manifest === undefined) return;
+    const { id, file } = manifest;
+    tried.add(id);
+    const rate = (rhythm.rate ?? RATE) * 1_000_000;
+    const place = { vault: folder, cluster: name };
+    const verification = await operations
+      .scheduledCheck({ ...place, id, decryption, rate, rhythm }, cli.context)
+      .catch(async (error: unknown) => {
+        if (!isUnwritable(error)) throw error;
+        // A vault that can't be written can be checked all the same; the result is shown only.
+        const source = { kind: 'backup', vault: folder, id } as const;
+        return (await operations.verify({ source, decryption }, cli.context)).verification;
+      });
+    if (verification === undefined)
+      cli.out.note(`${file} was skipped: another process is verifying backups.`);
+    else yield { cluster: name, id, file, verification };
+  }
+}
+
+/** Without what opens them, the stored bytes are checked all the same. */
+async function availableDecryption(cli: Cli, cluster: ClusterConfig) {
+  try {
+    return await resolvedDecryption(cli, cluster);
+  } catch (error) {
+    if (!isClusterBackupError(error) || error.code !== 'config.secretMissing') throw error;
+    cli.out.warn(`${error.message} Only the checksum of the stored file is verified.`);
+    return {};
+  }
+}
+
+function damageOf({ file, verification }: Checked): ErrorInfo {
+  const { code, message } = verification;
+  const info = coreErrors.notRestorable({
+    message: `${file}: ${message ?? 'the backup is damaged.'}`,
+    next: 'Use another backup, and check the disk or share.',
+  });
+  const { category, next } = info;
+  return { code: code ?? info.code, category, message: info.message, next };
 }

@@ -3,6 +3,7 @@ import type { ResolvedCluster } from '../../app/resolvedCluster';
 import type { Backup, HostedBackup } from '../../core/model';
 import { isStored, planRemoval } from '../../core/operations/remove';
 import type { RemovePlan } from '../../core/plan';
+import { listed } from '../../core/sheet';
 import { hostedLabel } from '../../sheets/hosted';
 import { removalSheet } from '../../sheets/removal';
 import { counted } from '../../text/figures';
@@ -56,7 +57,8 @@ export async function deleteBackup(
   );
   const one = rows[0]?.hosted ? 'Delete Permanently' : 'Delete Backup';
   const accept = rows.length === 1 ? one : `Delete ${rows.length} Backups`;
-  if (await services.ui.confirm({ message: sheet.title, detail: dialogText(sheet), accept })) {
+  const detail = dialogText({ ...sheet, notices: [...listed(sheet.notices), sheet.verdict] });
+  if (await services.ui.confirm({ message: sheet.title, detail, accept })) {
     for (const removal of removals) await remove(services, removal);
   }
 }

@@ -5,7 +5,8 @@ import { labelProblem } from '../../core/model';
 import type { Backup } from '../../core/model';
 import { commands } from '../../ids';
 import { editorOf, isTextFormat, usualFormat } from '../../systems/formats';
-import { bytesText, spanText } from '../../text/figures';
+import { newBackupSheet } from '../../sheets/result';
+import { spanText } from '../../text/figures';
 import { withDecryption } from '../decryption';
 import { openText, readArchived } from '../definitionTexts';
 import { editorErrors } from '../editorErrors';
@@ -17,7 +18,7 @@ import { momentText, timeText } from '../text';
 import { chooseAnyBackup, chooseBackup, chooseHosted } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
 import { showBriefly } from '../progress';
-import { notesText } from '../backupNotes';
+import { notifyResult } from '../notifyResult';
 
 /** Opens a backup in the editor for its kind; of one that the platform keeps, all that is known of it. */
 export async function openBackup(services: Services, argument?: BackupArgument): Promise<void> {
@@ -182,16 +183,11 @@ export async function fetchHosted(services: Services, argument?: BackupArgument)
   );
   if (backup === undefined) return;
   const took = spanText((performance.now() - start) / 1000);
-  const { manifest } = backup;
-  void ui
-    .info(
-      `Downloaded ${name} to the vault of ${entry.config.name}: ${bytesText(manifest.bytes)}, verified, in ${took}.${notesText(backup)}`,
-      'Open',
-    )
-    .then(async (answer) => {
-      if (answer === undefined) return;
-      await vscode.commands.executeCommand(commands.openBackup, { entry, backup });
-    });
+  const done = `Downloaded ${name} to the vault of ${entry.config.name}`;
+  void notifyResult(ui, newBackupSheet(done, backup, took), 'Open').then(async (answer) => {
+    if (answer === undefined) return;
+    await vscode.commands.executeCommand(commands.openBackup, { entry, backup });
+  });
 }
 
 /** Copies the id by which the platform knows a backup. */

@@ -1,23 +1,23 @@
 import * as vscode from 'vscode';
-import { lacksText } from '../../core/model';
 import type { Backup, HostedBackup, MadeBackup } from '../../core/model';
 import { isHostedMode } from '../../core/policy/hosted';
 import { commands } from '../../ids';
+import { listed } from '../../core/sheet';
+import { backedUp, newBackupSheet, newHostedSheet } from '../../sheets/result';
 import { approve } from '../approvals';
-import { notesText } from '../backupNotes';
 import { openingText, warns } from '../backupPlanWords';
+import { notifyResult } from '../notifyResult';
 import { runCommand } from '../run';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
 import type { Agreed } from './askBackup';
-import { bytesText, spanText } from '../../text/figures';
+import { spanText } from '../../text/figures';
 import { toErrorInfo, coreErrors } from '../../core/errors';
 import type { Ui } from '../ui';
 import type { ClusterEntry } from '../../app/clusterEntry';
 
 const OPEN = 'Open';
 const IS_NEW = 'Use as New Passphrase';
-const FETCH = 'Download to Vault';
 
 /** A backup of which everything was asked. */
 export interface BackupRun extends Agreed {
@@ -72,22 +72,10 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
 
 function tellBackup(services: Services, run: BackupRun, backup: Backup, took: string): void {
   const { entry, of, companion, items } = run;
-  const { manifest } = backup;
-  const index = manifest.snapshot?.index === undefined ? '' : `, index ${manifest.snapshot.index}`;
   // Where it was warned, the companion was offered with the warning.
   const offered = companion !== undefined && !warns(items) ? [companion.title] : [];
-  const did = entry.definition.capabilities.exports === undefined ? 'Backed up' : 'Exported';
-  const { incomplete } = manifest;
-  const facts = `${bytesText(manifest.bytes)}${index}, verified, in ${took}`;
-  const shown =
-    incomplete === undefined
-      ? services.ui.info(`${did} ${of}: ${facts}.${notesText(backup)}`, OPEN, ...offered)
-      : services.ui.warn(
-          `The backup of ${of} is incomplete. ${lacksText(incomplete)} The rest was backed up: ${facts}.${notesText(backup)}`,
-          OPEN,
-          ...offered,
-        );
-  void shown.then(async (answer) => {
+  const sheet = newBackupSheet(backedUp(of, entry.definition.capabilities), backup, took);
+  void notifyResult(services.ui, sheet, OPEN, ...offered).then(async (answer) => {
     if (answer === OPEN) {
       await vscode.commands.executeCommand(commands.openBackup, { entry, backup });
     } else if (answer !== undefined) await companion?.start();
@@ -100,19 +88,14 @@ function tellHosted(
   hosted: HostedBackup,
   took: string,
 ): void {
-  const { name, where, bytes, fetch } = hosted;
-  const size = bytes === undefined ? '' : `, ${bytesText(bytes)}`;
-  const can = entry.definition.capabilities.hosted?.fetch === true && fetch === true;
-  void services.ui
-    .info(
-      `Backed up ${of} as ${name}${size}, in ${took}. The backup is stored on ${where ?? 'the platform'}, not in the vault.`,
-      ...(can ? [FETCH] : []),
-    )
-    .then(async (answer) => {
-      if (answer === FETCH) {
-        await vscode.commands.executeCommand(commands.fetchHosted, { entry, hosted });
-      }
-    });
+  const downloads = entry.definition.capabilities.hosted?.fetch;
+  const context = { cluster: entry.config.name, downloads, took };
+  const sheet = newHostedSheet(backedUp(`${of} as ${hosted.name}`), hosted, context);
+  const buttons = listed(sheet.actions).map(({ title }) => title);
+  void notifyResult(services.ui, sheet, ...buttons).then(async (answer) => {
+    if (answer === undefined) return;
+    await vscode.commands.executeCommand(commands.fetchHosted, { entry, hosted });
+  });
 }
 
 /**

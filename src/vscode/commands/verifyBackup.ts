@@ -1,8 +1,9 @@
-import { lacksText } from '../../core/model';
 import type { Backup } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { VerifyResult } from '../../core/operations/verifySource';
+import { verifiedSheet } from '../../sheets/result';
 import { configuredDecryption, withDecryption } from '../decryption';
+import { notifyResult } from '../notifyResult';
 import { backupAt } from '../ownerOf';
 import { runOperation } from '../runOperation';
 import type { Services } from '../services';
@@ -89,22 +90,5 @@ function tellResult(
   result: VerifyResult,
   incomplete?: readonly string[],
 ): void {
-  if (result.error !== undefined) {
-    const { message, next, code } = result.error;
-    void services.ui.error(`${name} is damaged: ${message} ${next} [${code}]`);
-    return;
-  }
-  const count = result.report.stats.reduce((sum, s) => sum + s.count, 0).toLocaleString('en');
-  const files = result.report.counts['File'];
-  // A format with files in it has objects, not records.
-  const read =
-    files === undefined
-      ? `${count} records were read`
-      : `${count} objects and ${files.toLocaleString('en')} files were read`;
-  const sound = `checksums match, and ${read}.`;
-  if (incomplete === undefined) void services.ui.info(`${name} is intact: ${sound}`);
-  else
-    void services.ui.warn(
-      `${name} is incomplete. ${lacksText(incomplete)} The rest is intact: ${sound}`,
-    );
+  void notifyResult(services.ui, verifiedSheet(name, result, incomplete));
 }

@@ -354,7 +354,10 @@ describe('Backups on a platform, in the editor', function () {
         [made?.params['mode'], made?.params['on'], made?.params['answers'], made?.params['label']],
         ['live', 'feature/x', { activate: 'yes' }, undefined],
       );
-      assert.match(ui.told.join(), /Backed up shop as newest.*stored on main, not in the vault/);
+      assert.match(
+        ui.told.join(),
+        /Backed up shop as newest: .*main.*on the platform, not in the vault/,
+      );
     });
 
     it('not where the answer is none', async () => {

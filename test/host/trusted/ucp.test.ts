@@ -175,7 +175,7 @@ describe('UCP and MKE in the editor', function () {
       const ui = answering({ inputs: ['from-manager'] });
       services.ui = ui;
       await vscode.commands.executeCommand(commands.fetchHosted, { entry: entry(), hosted: ready });
-      assert.match(ui.told.join(), /nightly\.tar to the vault of prod: 2\.05 kB, verified/);
+      assert.match(ui.told.join(), /nightly\.tar to the vault of prod: 2\.05 kB, .*verified/);
       const [run] = called.filter((c) => c.method === 'fetchHosted');
       assert.equal(run?.params['id'], 'b7e1');
       assert.equal(run.params['label'], 'from-manager');
@@ -278,7 +278,7 @@ describe('UCP and MKE in the editor', function () {
       await backUp(ui);
       const [run] = called.filter((c) => c.method === 'backup');
       assert.equal(run?.params['mode'], 'api');
-      assert.match(ui.told[0] ?? '', /stored on manager1:\/var\/backups, not in the vault\./);
+      assert.match(ui.told[0] ?? '', /manager1:\/var\/backups, .*not in the vault\./);
       await until('the fetch', () => ran('fetchHosted').length === 1);
     });
   });

@@ -395,8 +395,8 @@ describe('create on a platform that keeps its backups', () => {
     const plan = asked(outcome, 'planBackup') as Record<string, unknown>;
     assert.deepEqual(plan.answers, { target: 'stage' });
     assert.match(outcome.err, /--answer target=stage/);
-    assert.match(outcome.err, /Covers: One environment\.\n.* on the platform\./);
-    assert.match(outcome.out, /^Backed up "prod": aaaaaa1111, ready, main\n/);
+    assert.match(outcome.err, /Covers: One environment\.\n.* on the platform, not in the vault\./);
+    assert.match(outcome.out, /^Backed up "prod": aaaaaa1111, ready, main, 1\.50 MB\n/);
   });
 
   it('refuses answers that nobody asked for', async () => {

@@ -94,7 +94,7 @@ describe('contents on the command line', () => {
       out,
       /\nweb {18}WARNING {2}stack\/web\n {2}web_api {12}BAD {6}service\/web_api {2}1 of 3 running\n/,
     );
-    assert.match(out, /\nVOLUMES \(INCOMPLETE LIST\) {2}none\n$/);
+    assert.match(out, /\nVOLUMES \(INCOMPLETE LIST\)\nnone\n$/);
     assert.match(err, /Warning: Volumes: node2 was not reached\./);
     const json = await run(['contents', 'prod', '--json'], world);
     assert.deepEqual(JSON.parse(json.out), { cluster: 'prod', groups });

@@ -1,0 +1,33 @@
+import type { ContentsGroup, ContentsItem } from '../core/model';
+import type { Row, Sheet, Table } from '../core/sheet';
+
+const STATES = { good: 'ok', warning: 'WARNING', bad: 'BAD', idle: '-', unknown: '-' } as const;
+
+/** The objects of a cluster: a table for each group, and a warning for each list that is incomplete. */
+export function contentsSheet(groups: readonly ContentsGroup[]): Pick<Sheet, 'tables' | 'notices'> {
+  return {
+    tables: groups.map(groupTable),
+    notices: groups.map(({ title, warning }) =>
+      warning === undefined ? undefined : { tone: 'warning', title: `${title}: ${warning}` },
+    ),
+  };
+}
+
+function groupTable({ id, title, items, warning }: ContentsGroup): Table {
+  const head = warning === undefined ? title : `${title} (incomplete list)`;
+  const isEmpty = items.length === 0;
+  return {
+    id,
+    title: '',
+    noun: ['object', 'objects'],
+    columns: (isEmpty ? [head] : [head, 'State', 'ID', '']).map((name) => ({ title: name })),
+    rows: isEmpty ? [{ cells: ['none'] }] : rows(items, 0),
+  };
+}
+
+function rows(items: readonly ContentsItem[], depth: number): Row[] {
+  return items.flatMap(({ id, name, state, description = '', children = [] }) => [
+    { cells: [`${'  '.repeat(depth)}${name}`, STATES[state], id, description] },
+    ...rows(children, depth + 1),
+  ]);
+}

@@ -1,0 +1,141 @@
+// The result of a command. A terminal shows it as a line, the editor as a notification.
+import { lacksText, readLiveText } from '../core/model';
+import type { Backup, HostedBackup, Verification } from '../core/model';
+import type { VerifyResult } from '../core/operations/verifySource';
+import type { Capabilities } from '../core/ports';
+import { listed } from '../core/sheet';
+import type { Fact, Notice, Sheet } from '../core/sheet';
+import { counted } from '../text/figures';
+import { encryptionText, holdsText } from '../text/terminal';
+import { hostedState } from './hosted';
+
+const note = (title: string): Notice => ({ tone: 'info', badge: 'Note', title });
+const durationFact = (took?: string): Fact => ['Duration', took, { row: `in ${took ?? ''}` }];
+
+/** The first words of the result of a backup. Scripts search for them. */
+export function backedUp(of: string, capabilities?: Capabilities): string {
+  return `${capabilities?.exports === undefined ? 'Backed up' : 'Exported'} ${of}`;
+}
+
+/** A backup that was just made or downloaded. It has a warning if it is incomplete or less consistent than requested. */
+export function newBackupSheet(title: string, { manifest, path }: Backup, took?: string): Sheet {
+  const { cluster, incomplete, readLive, notes = [] } = manifest;
+  const encrypted = encryptionText(manifest.encryption);
+  const flaws = listed([
+    readLive && `not fully consistent. ${readLiveText(readLive)}`,
+    incomplete && `incomplete. ${lacksText(incomplete)}`,
+  ]);
+  return {
+    title,
+    facts: [
+      ['ID', manifest.id, { as: 'code', row: true }],
+      ['Size', manifest.bytes, { as: 'bytes', row: true }],
+      ['Contents', holdsText(manifest.snapshot?.index, manifest.counts), { row: true }],
+      ['State', incomplete ? 'verified, INCOMPLETE' : 'verified', { row: true }],
+      ['Encrypted', encrypted, { row: `encrypted: ${encrypted}` }],
+      durationFact(took),
+      ['File', path, { as: 'code' }],
+    ],
+    notices: [
+      ...flaws.map((flaw): Notice => ({
+        tone: 'warning',
+        title: `The backup of "${cluster}" is ${flaw}`,
+      })),
+      ...notes.map(note),
+    ],
+  };
+}
+
+interface HostedContext {
+  cluster: string;
+  /** Whether the cluster type can download backups. */
+  downloads: boolean | undefined;
+  covers?: string | undefined;
+  took?: string;
+}
+
+/** A backup that the platform has just made. */
+export function newHostedSheet(title: string, backup: HostedBackup, context: HostedContext): Sheet {
+  const { cluster, downloads, covers, took } = context;
+  const { id, name } = backup;
+  const download = downloads ? backup.fetch : undefined;
+  const remarks = listed([
+    covers && `Covers: ${covers}`,
+    'The backup is stored on the platform, not in the vault.',
+    typeof download === 'string' && `The backup can't be downloaded to the vault: ${download}`,
+  ]);
+  return {
+    title,
+    facts: [
+      ['ID', id, { as: 'code', row: true }],
+      ['State', hostedState(backup).word, { row: true }],
+      ['Group', backup.group, { row: true }],
+      ['Location', backup.where, { row: true }],
+      ['Size', backup.bytes, { as: 'bytes', row: true }],
+      durationFact(took),
+      ['Name', name !== id && name, { as: 'code' }],
+    ],
+    notices: [
+      ...backup.facts.flatMap(([fact, value]) => (fact === 'Note' ? note(value) : [])),
+      ...remarks.map((remark): Notice => ({ tone: 'info', title: remark })),
+    ],
+    actions: [
+      download === true && {
+        id: 'download',
+        title: 'Download to Vault',
+        command: `cluster-backup hosted download ${cluster} ${id}`,
+      },
+    ],
+  };
+}
+
+/** A verification of which only the result is known. */
+export function verificationSheet(
+  name: string,
+  { result, of, message, code }: Verification,
+): Sheet & { verdict: Notice } {
+  const badge = of === 'stored' ? 'OK (checksum only)' : 'OK';
+  const verdict: Notice =
+    result === 'ok'
+      ? { tone: 'good', badge, title: `${name} is intact` }
+      : { tone: 'bad', badge: 'DAMAGED', title: `${name} is damaged:`, text: message, code };
+  return { title: name, verdict };
+}
+
+/** A backup or a file that was read to its end. @param incomplete what its manifest lists as missing */
+export function verifiedSheet(
+  name: string,
+  { verification, report, storedBytes, error }: VerifyResult,
+  incomplete?: readonly string[],
+): Sheet {
+  const { verdict } = verificationSheet(name, verification);
+  if (error !== undefined) {
+    const { message: text, next, code } = error;
+    return { title: name, verdict: { ...verdict, text, next, code } };
+  }
+  const records = report.stats.reduce((sum, { count }) => sum + count, 0);
+  const files = report.counts['File'];
+  // A format with files in it has objects, not records.
+  const read =
+    files === undefined
+      ? counted(records, 'record')
+      : `${counted(records, 'object')} and ${counted(files, 'file')}`;
+  const intact = incomplete ? `The rest of ${name} is intact` : verdict.title;
+  const were = files === undefined && records === 1 ? 'was' : 'were';
+  return {
+    title: name,
+    verdict: { ...verdict, title: `${intact}: checksums match, and ${read} ${were} read.` },
+    facts: [
+      ['Size', storedBytes, { as: 'bytes', row: true }],
+      // A format without records has counts of its own.
+      ['Records', records > 0 && records, { row: counted(records, 'record') }],
+      ['Contents', holdsText(report.identity.index, report.counts), { row: true }],
+    ],
+    notices: [
+      incomplete && {
+        tone: 'warning',
+        title: `The backup is incomplete. ${lacksText(incomplete)}`,
+      },
+    ],
+  };
+}

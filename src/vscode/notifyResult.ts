@@ -1,0 +1,32 @@
+import { listed, noticeText } from '../core/sheet';
+import type { Sheet } from '../core/sheet';
+import { resultLine, warningsOf } from '../sheets/row';
+import { counted } from '../text/figures';
+import type { Ui } from './ui';
+
+/** The page of the backup shows the others. */
+const SHOWN_NOTES = 3;
+
+/** A result as a notification: warnings first, and no IDs or paths. @returns the button that was selected */
+export function notifyResult(
+  ui: Pick<Ui, 'info' | 'warn' | 'error'>,
+  sheet: Sheet,
+  ...buttons: string[]
+): ReturnType<Ui['info']> {
+  const { title, verdict } = sheet;
+  const facts = listed(sheet.facts).filter(([, , options]) => options?.as !== 'code');
+  const warnings = warningsOf(sheet);
+  const remarks = listed(sheet.notices).filter(({ tone }) => tone === 'info');
+  const notes = remarks.filter(({ badge }) => badge === 'Note');
+  const more = notes.length - SHOWN_NOTES;
+  const text = listed([
+    ...warnings,
+    verdict ? noticeText(verdict) : `${resultLine({ title, facts })}.`,
+    verdict?.code && `[${verdict.code}]`,
+    ...remarks.filter((remark) => !notes.includes(remark)).map(noticeText),
+    ...notes.slice(0, SHOWN_NOTES).map(noticeText),
+    more > 0 && `Open the backup to see ${counted(more, 'more note')}.`,
+  ]).join(' ');
+  const level = verdict?.tone === 'bad' ? 'error' : warnings.length > 0 ? 'warn' : 'info';
+  return ui[level](text, ...buttons);
+}
