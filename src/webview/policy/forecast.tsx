@@ -197,6 +197,11 @@ function Chart(props: {
   if (lanes.length === 0) return <p class="muted">There are no backups, and none will be made.</p>;
   const bottom = topOf(lanes.length);
   const lineAt = (time: Date) => ({ x1: `${x(time)}%`, x2: `${x(time)}%`, y2: bottom });
+  // A narrow page has room for every second month or day, and for no label at its right edge.
+  const isMinor = (tick: Date, index: number) =>
+    x(tick) > 84 ||
+    (span.id === 'year' && tick.getMonth() % 2 === 1) ||
+    (span.id === 'week' && index % 2 === 1);
   const drag = (event: PointerEvent & { currentTarget: SVGSVGElement }) => {
     const { currentTarget: chart, pointerId } = event;
     if (event.type === 'pointerdown') chart.setPointerCapture(pointerId);
@@ -212,11 +217,11 @@ function Chart(props: {
       onPointerDown={drag}
       onPointerMove={drag}
     >
-      {ticksOf(stretch, span.id).map((tick) => (
-        <g class="tick">
+      {ticksOf(stretch, span.id).map((tick, index) => (
+        <g class={isMinor(tick, index) ? 'tick minor' : 'tick'}>
           <line {...lineAt(tick)} />
           <text x={`${x(tick)}%`} y={bottom + 14}>
-            {x(tick) < 94 && tickText(tick, span.id)}
+            {x(tick) < 93 && tickText(tick, span.id)}
           </text>
         </g>
       ))}

@@ -111,10 +111,10 @@ export function ticksOf({ from, until }: Stretch, span: Span['id']): Date[] {
   return ticks;
 }
 
-/** How a mark of the axis is called. */
+/** The label of a mark. The year stands for January, because both would not fit. */
 export function tickText(tick: Date, span: Span['id']): string {
   const day = span === 'month' || span === 'week' ? 'numeric' : undefined;
-  const year = !day && tick.getMonth() === 0 ? 'numeric' : undefined;
+  if (!day && tick.getMonth() === 0) return String(tick.getFullYear());
   const locale = document.documentElement.lang || undefined;
-  return tick.toLocaleDateString(locale, { day, month: 'short', year });
+  return tick.toLocaleDateString(locale, { day, month: 'short' });
 }

@@ -62,6 +62,37 @@ describe('The page of a cluster’s policy in a browser', function () {
     assert.ok(width <= 300, `${width}`);
   });
 
+  it('keeps the labels of the axis apart and inside the chart, at any width', async () => {
+    const labels = screen.page.locator('.tick text:visible');
+    // The date decides where January is, and how close the last label is to the edge.
+    for (const at of [
+      '2026-11-20T10:00:00.000Z',
+      '2026-12-25T10:00:00.000Z',
+      '2026-02-10T10:00:00.000Z',
+    ]) {
+      await show(shownPolicy({ cluster: at, at }));
+      for (const span of ['year', 'quarter', 'month', 'week']) {
+        await screen.page.getByLabel('Show').selectOption(span);
+        for (const width of [300, 640]) {
+          await screen.page.setViewportSize({ width, height: 700 });
+          const edges = await labels.evaluateAll((all) =>
+            all
+              .map((one) => one.getBoundingClientRect())
+              .flatMap(({ left, right }) => [left, right + 2]),
+          );
+          const chart = await drawing().boundingBox();
+          assert.ok(chart && edges.length >= 4, `${at}, ${span}, ${width}: too few labels`);
+          edges.push(chart.x + chart.width + 2);
+          assert.deepEqual(
+            edges,
+            edges.toSorted((a, b) => a - b),
+            `${at}, ${span}, ${width}`,
+          );
+        }
+      }
+    }
+  });
+
   it('has what was typed kept, and shows it again where it was closed with it', async () => {
     await show();
     await kept(1).fill('10');
