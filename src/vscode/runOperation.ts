@@ -40,33 +40,29 @@ export async function runOperation<M extends LongMethod>(
   const activityId = ulid();
   const ownership = services.activities.own(activityId, abort);
   const rate = new RateMeter();
-  try {
-    return await withProgress(
-      title,
-      ({ report }) => {
-        if (opening !== undefined) report(opening);
-        let percent = 0;
-        let phase = '';
-        return services.client.call(method, { ...params, activityId } as unknown as Params<M>, {
-          own: true,
-          signal: abort.signal,
-          progress: (update) => {
-            services.activities.progress(activityId, update);
-            const perSecond = rate.update(update);
-            if (update.phase !== phase) percent = 0;
-            phase = update.phase;
-            const { done = 0, unit, total = unit === 'percent' ? 100 : 0 } = update;
-            const now = total === 0 ? undefined : Math.min(100, (100 * done) / total);
-            const increment = now === undefined ? undefined : Math.max(0, now - percent);
-            report(progressText(update, perSecond), increment);
-            percent = Math.max(percent, now ?? percent);
-          },
-        });
-      },
-      abort,
-    );
-  } finally {
-    ownership.dispose();
-    await services.store.refreshBackups();
-  }
+  const running = withProgress(
+    title,
+    ({ report }) => {
+      if (opening !== undefined) report(opening);
+      let percent = 0;
+      let phase = '';
+      return services.client.call(method, { ...params, activityId } as unknown as Params<M>, {
+        own: true,
+        signal: abort.signal,
+        progress: (update) => {
+          services.activities.progress(activityId, update);
+          const perSecond = rate.update(update);
+          if (update.phase !== phase) percent = 0;
+          phase = update.phase;
+          const { done = 0, unit, total = unit === 'percent' ? 100 : 0 } = update;
+          const now = total === 0 ? undefined : Math.min(100, (100 * done) / total);
+          const increment = now === undefined ? undefined : Math.max(0, now - percent);
+          report(progressText(update, perSecond), increment);
+          percent = Math.max(percent, now ?? percent);
+        },
+      });
+    },
+    abort,
+  );
+  return services.store.listAfter(running.finally(() => void ownership.dispose()));
 }

@@ -1,5 +1,6 @@
 import * as vscode from 'vscode';
 import { dirname, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { userFolders } from '../../app/userFolders';
 import type { UserFolders } from '../../app/userFolders';
 import type { ResolvedCluster } from '../../app/resolvedCluster';
@@ -20,6 +21,9 @@ export type { ClusterEntry } from '../../app/clusterEntry';
 
 /** What is needed only once the configuration is read: it would make the editor's start slower. */
 const late = () => import('./storeParts');
+
+/** How long a change in a vault waits for the end of a running operation (ms). */
+const OPERATION_END_MS = 2_000;
 
 export type StoreState = 'loading' | 'empty' | 'untrusted' | 'ready';
 
@@ -43,6 +47,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   /** One that begins when the one that runs has ended; all who ask meanwhile share it. */
   #next: Promise<void> | undefined;
   #listings = 0;
+  #operations = 0;
   /** Which listing an entry's backups are from. */
   readonly #listedBy = new WeakMap<ClusterEntry, number>();
 
@@ -135,6 +140,16 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     await this.refreshBackups();
     void this.#tidyVaults();
     if (this.#isSeen) void this.refreshHealth();
+  }
+
+  /** Lists the backups when an operation has ended, however it ends. */
+  async listAfter<T>(operation: Promise<T>): Promise<T> {
+    this.#operations += 1;
+    try {
+      return await operation;
+    } finally {
+      await this.refreshBackups().finally(() => (this.#operations -= 1));
+    }
   }
 
   /** Lists the backups of every vault anew. */
@@ -258,7 +273,10 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
 
   async #vaultChanged(isUnlisted: boolean): Promise<void> {
     const hasFailed = this.#entries.some(({ vaultError }) => vaultError !== undefined);
-    if (isUnlisted || hasFailed) await this.refreshBackups();
+    const listings = this.#listings;
+    // Most likely the operation made this change, and is about to list the vault.
+    if (this.#operations > 0) await delay(OPERATION_END_MS);
+    if ((isUnlisted || hasFailed) && listings === this.#listings) await this.refreshBackups();
     // A file that is still being copied in is looked at once it rests.
     clearTimeout(this.timer);
     this.timer = setTimeout(() => void this.#tidyVaults(), 3_000);

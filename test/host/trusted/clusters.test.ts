@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import * as vscode from 'vscode';
 import { commands } from '../../../src/ids';
 import { startConsul } from '../../../src/sandbox/parts/consulServer';
@@ -201,6 +202,31 @@ describe('Clusters in the editor', function () {
     await vscode.commands.executeCommand(commands.deleteBackup, node());
     assert.match(ui.asked.join(), /Delete backup "renamed" of cluster "prod"\?/);
     assert.deepEqual(node().entry.backups, []);
+  });
+
+  it('list the vault only once after a backup', async function () {
+    // A busy machine can be slower than the store waits. Without that wait, every attempt fails.
+    this.retries(2);
+    await configure(services, { clusters: { prod: entry() } });
+    const [cluster] = services.store.entries;
+    assert.ok(cluster);
+    const open = await services.store.vaultOf(cluster);
+    const list = open.list.bind(open);
+    let listings = 0;
+    open.list = async (name) => {
+      const found = await list(name);
+      if (found.length > 0) listings += 1;
+      return found;
+    };
+    // The operation ends only after the watcher has reported the new manifest.
+    const { client } = services;
+    const call = client.call.bind(client);
+    client.call = (method, ...rest) =>
+      call(method, ...rest).finally(() => delay(method === 'backup' ? 400 : 0));
+    await backUp('counted').finally(() => (client.call = call));
+    // The watcher reports each change again after two seconds.
+    await delay(2_500);
+    assert.equal(listings, 1);
   });
 
   it('see a file dropped into the vault, and one that another program wrote or deleted', async () => {

@@ -77,7 +77,7 @@ describe('The panel of the walk back from lost quorum', () => {
     const store = {
       resolve: () => Promise.resolve({}),
       refreshHealth: () => Promise.resolve(),
-      refreshBackups: () => Promise.resolve(),
+      listAfter: (operation: Promise<unknown>) => operation,
     };
     const mine = { ...services, ui, client: { call }, store } as unknown as Services;
     return { mine, ui };

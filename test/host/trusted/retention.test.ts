@@ -63,7 +63,7 @@ describe('The panel of a platform’s retention', () => {
     const store = {
       resolve: () => Promise.resolve({}),
       refreshHealth: () => Promise.resolve(),
-      refreshBackups: () => Promise.resolve(),
+      listAfter: (operation: Promise<unknown>) => operation,
     };
     const mine = { ...services, ui, client: { call }, store } as unknown as Services;
     const panel = await retentionPanels.show(mine, entry);

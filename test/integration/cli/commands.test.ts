@@ -44,6 +44,33 @@ describe('The command line against a real Consul', function () {
   const create = async (...args: string[]) =>
     shapes.create.parse(await at.json(['create', 'prod', ...args])).backup;
 
+  it('lists the vault at most once after a backup', async () => {
+    // Reports each listing of a folder that contains a manifest.
+    const script = join(at.folder, 'count.js');
+    await writeFile(
+      script,
+      `const fs = require('node:fs');
+      const { opendir } = fs.promises;
+      fs.promises.opendir = (path, options) => {
+        const names = fs.existsSync(path) ? fs.readdirSync(path) : [];
+        if (names.some((name) => name.endsWith('.manifest.json'))) fs.writeSync(2, 'LISTED\\n');
+        return opendir(path, options);
+      };`,
+    );
+    const listings = async (...args: string[]) => {
+      const { code, err } = await at.run(args, { NODE_OPTIONS: `--require=${script}` });
+      assert.equal(code, 0, err);
+      return err.match(/LISTED/g)?.length ?? 0;
+    };
+    assert.equal(await listings('create', 'prod'), 0);
+    assert.equal(await listings('list', 'prod'), 1);
+    const copies = ['./copies'];
+    await at.configure({
+      prod: { system: 'consul', address: consul.address, token: { env: 'TOKEN' }, copies },
+    });
+    assert.equal(await listings('create', 'prod'), 1);
+  });
+
   it('backs up, lists, shows, labels, exports, deletes, and keeps a journal of it', async () => {
     const made = await create('--label', 'first', '--mode', 'stale');
     const { manifest } = made;
