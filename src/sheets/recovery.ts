@@ -63,6 +63,7 @@ export function recoverySteps(recovery: Recovery, page?: RecoveryState): Notice[
     const { id, state, automatic, destructive, handover, commands } = step;
     const isOffered = state === 'next' || state === 'optional';
     const canRun = isOffered && automatic;
+    const isByHand = !automatic && state !== 'done';
     const questions = stepQuestions(step, page);
     const button = { on: id, busy: page?.busy !== undefined };
     const warning = { title: 'Destructive', lines: [step.consequence ?? 'This cannot be undone.'] };
@@ -70,14 +71,14 @@ export function recoverySteps(recovery: Recovery, page?: RecoveryState): Notice[
       ...STEP_STATES[state],
       title: `${at + 1}. ${step.title}`,
       code: page ? undefined : id,
-      text: automatic ? step.detail : `${step.detail} Do this by hand.`,
+      text: isByHand ? `${step.detail} Do this by hand.` : step.detail,
       // The state of the engines is read first, until the cluster is healthy.
       collapsed: state !== 'next' && (id !== 'look' || recovery.state === 'healthy'),
       current: step === current,
       groups: [destructive && state !== 'done' && warning],
       facts: [['Reason', step.reason], ...(step.facts ?? [])],
       questions: questions.filter(({ secret }) => page === undefined || (canRun && !secret)),
-      commands: [automatic && commands.length > 0 && '# To do this by hand:', ...commands],
+      commands: [!isByHand && commands.length > 0 && '# To do this by hand:', ...commands],
       actions: [
         canRun && {
           ...button,

@@ -68,6 +68,15 @@ describe('The page of the walk back from lost quorum in a browser', function () 
     assert.deepEqual(nameless, []);
   });
 
+  it('draws a frame around the current step only', async () => {
+    await show(seen);
+    const outlines = await screen.page.locator('.item').evaluateAll((items) => {
+      document.body.style.setProperty('--vscode-focusBorder', 'blue');
+      return items.map((item) => getComputedStyle(item).outlineStyle);
+    });
+    assert.deepEqual(outlines, ['none', 'solid', 'none']);
+  });
+
   it('keeps the keyboard where it was while the engines are asked', async () => {
     await show(seen);
     await screen.page.getByRole('button', { name: 'Refresh' }).focus();

@@ -45,6 +45,12 @@ describe('The sheet of a recovery', () => {
     }
   });
 
+  it('asks to do a step by hand only until it is done', () => {
+    const text = (state: RecoveryStep['state']) =>
+      notice(step({ detail: 'Look.', automatic: false, state }))?.text;
+    assert.deepEqual([text('next'), text('done')], ['Look. Do this by hand.', 'Look.']);
+  });
+
   it('takes the first that is next as the current one', () => {
     const walk: Recovery = {
       summary: 's',
