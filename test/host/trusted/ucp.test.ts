@@ -54,7 +54,7 @@ const stops: BackupPlan = {
 };
 const backup = (cluster: string): Backup =>
   ({
-    manifest: { id: '1', cluster, bytes: 2048, notes: [] },
+    manifest: { id: '1', cluster, bytes: 2048, notes: [], encryption: { kind: 'none' } },
     path: '/x',
     state: 'present',
   }) as never;
