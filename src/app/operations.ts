@@ -1,15 +1,16 @@
 import { join } from 'node:path';
 import { isRemote } from '../core/copyAddress';
 import { throwIfCancelled } from '../core/errors';
-import type { MadeBackup, HostedRef } from '../core/model';
-import { backUp, planBackup, createHosted, fetchHosted } from '../core/operations/backup';
+import type { HostedRef } from '../core/model';
+import { backUp, planBackup, fetchHosted } from '../core/operations/backup';
 import type { BackupOptions } from '../core/operations/backup';
+import { hostedOf } from '../core/operations/context';
 import { noteCopy } from '../core/operations/copyNotes';
 import type { CopyNote } from '../core/operations/copyNotes';
-import { planHostedRestore, restoreHosted } from '../core/operations/hostedRestore';
 import type { RestoreOptions } from '../core/operations/itemisedRestore';
+import { planRestore } from '../core/operations/planRestore';
 import type { PlanOptions } from '../core/operations/planRestore';
-import { isStored, removeHosted, removeStored, planHostedRemove } from '../core/operations/remove';
+import { isStored, remove } from '../core/operations/remove';
 import { notingRestore, restore } from '../core/operations/restore';
 import { verifyBackup } from '../core/operations/verify';
 import { verifySource } from '../core/operations/verifySource';
@@ -57,7 +58,7 @@ interface RestoreSource {
 }
 
 type PlanParams = RestoreSource & Omit<PlanOptions, 'known'> & { known?: AnyPlan | undefined };
-type RestoreParams = Recorded & RestoreSource & Omit<RestoreOptions, 'plan'> & { plan: AnyPlan };
+type RestoreParams = Recorded & RestoreSource & RestoreOptions;
 type VerifyParams = Recorded & { source: SourceRef; decryption: DecryptionSecrets };
 type FetchParams = Pick<RestoreSource, 'decryption'> & { id: string; label?: string | undefined };
 
@@ -75,14 +76,6 @@ interface RemoveParams extends Recorded {
 export function createOperations(options: OperationsOptions) {
   const runtime = createRuntime(options);
   const { record, onCluster, asActivity, threaded } = runtime;
-  const removeOnPlatform = asActivity(removeHosted, ({ plan }) => ({
-    kind: 'delete',
-    subject: plan.backup.name,
-  }));
-  const restoreOnPlatform = asActivity(restoreHosted, ({ plan }) => ({
-    kind: plan.rehearsedIn === undefined ? 'restore' : 'rehearse',
-    subject: plan.source,
-  }));
   return {
     ...createClusterOperations(runtime),
     ...createVaultOperations(runtime),
@@ -98,10 +91,10 @@ export function createOperations(options: OperationsOptions) {
 
     /** Into the vault, or on the platform where the mode is `hosted`. */
     backup: asActivity(
-      async (parts, { cluster, newVault, ...of }: BackupParams, c): Promise<MadeBackup> => {
-        if (isHostedMode(parts, of.mode)) return { hosted: await createHosted(parts, of, c) };
-        if (newVault) await openFolderVault(vaultOptions(cluster.vault, c.log)).begin();
-        return { backup: await backUp(threaded(parts), of, c) };
+      async (parts, { cluster, newVault, ...of }: BackupParams, c) => {
+        if (newVault && !isHostedMode(parts, of.mode))
+          await openFolderVault(vaultOptions(cluster.vault, c.log)).begin();
+        return backUp(threaded(parts), of, c);
       },
       ({ label, on }) => ({ kind: 'backup', subject: label ?? on }),
       ({ backup }) => backup?.manifest.id,
@@ -117,7 +110,7 @@ export function createOperations(options: OperationsOptions) {
 
     /** What has to be known before a backup on the platform is deleted. */
     planHostedRemove: onCluster((parts, p: { ref: HostedRef }, c) =>
-      planHostedRemove(parts, p.ref, c),
+      hostedOf(parts, 'planRemove').planRemove(p.ref, c),
     ),
 
     async verify({ activityId, source, decryption }: VerifyParams, context: RunContext) {
@@ -158,7 +151,9 @@ export function createOperations(options: OperationsOptions) {
       const { source, cluster, decryption = cluster.decryption, known, ...wish } = params;
       if (source.kind === 'hosted') {
         const { kind: _, ...ref } = source;
-        return onCluster(planHostedRestore)({ ...wish, cluster, ref }, context);
+        return withParts(cluster, options, context.log, (parts) =>
+          planRestore(ref, parts, wish, context),
+        );
       }
       const plan = { ...wish, known: known && !isHosted(known) ? known : undefined };
       const stored = await openSource(source, context.log);
@@ -174,35 +169,40 @@ export function createOperations(options: OperationsOptions) {
     async remove(params: RemoveParams, context: RunContext) {
       const { plans, cluster, vault: location, discard } = params;
       const vault = await openVault(location, context.log);
-      for (const [done, { backup, items }] of plans.entries()) {
+      for (const [done, plan] of plans.entries()) {
         throwIfCancelled(context.signal);
         context.progress({ phase: 'Deleting', done, total: plans.length });
-        const activityId = done === 0 ? params.activityId : undefined;
-        if (isStored(backup)) {
-          const { id, cluster: name, file } = backup.manifest;
-          const about = { kind: 'delete', id: activityId, cluster: name, subject: file } as const;
-          const run = ({ log }: RunContext) => removeStored(backup, vault, log, discard);
-          await record(about, context, run, () => id);
-        } else {
-          if (cluster === undefined) throw new Error(`Whose platform keeps ${backup.name}?`);
-          await removeOnPlatform({ activityId, cluster, plan: { backup, items } }, context);
-        }
+        const { backup } = plan;
+        const [of, subject, backupId] = isStored(backup)
+          ? [backup.manifest.cluster, backup.manifest.file, backup.manifest.id]
+          : [cluster, backup.name];
+        if (of === undefined) throw new Error(`Whose platform keeps ${subject}?`);
+        const run = (c: RunContext) =>
+          typeof of === 'string'
+            ? remove({ vault, cluster: of }, plan, c, discard)
+            : withParts(of, options, c.log, (platform) =>
+                remove({ vault: platform.vault, cluster: platform.name, platform }, plan, c),
+              );
+        const id = done === 0 ? params.activityId : undefined;
+        await record({ kind: 'delete', id, cluster: of, subject }, context, run, () => backupId);
       }
     },
 
-    async restore({ source, decryption, plan, ...given }: RestoreParams, context: RunContext) {
-      if (isHosted(plan)) return restoreOnPlatform({ ...given, plan }, context);
-      const stored = await openSource(source, context.log);
-      const isHere = source.kind === 'backup' && !isRemote(source.vault);
+    async restore({ source, decryption, ...given }: RestoreParams, context: RunContext) {
+      const { plan } = given;
+      const from = isHosted(plan) ? plan.backup : await openSource(source, context.log);
+      const isHere = 'open' in from && source.kind === 'backup' && !isRemote(source.vault);
+      const isRehearsal = isHosted(plan) && plan.rehearsedIn !== undefined;
       const run = asActivity(
         (parts, _, c) => {
           const vault = isHere ? openFolderVault(vaultOptions(source.vault, c.log)) : parts.vault;
-          return notingRestore(isHere ? stored.backup : undefined, vault, c, () =>
-            restore(stored, threaded(parts, decryption), { ...given, plan }, c),
+          return notingRestore(isHere ? from.backup : undefined, vault, c, () =>
+            restore(from, threaded(parts, decryption), given, c),
           );
         },
-        () => ({ kind: 'restore', subject: stored.name }),
-        (result) => result.safetyBackup,
+        () => ({ kind: isRehearsal ? 'rehearse' : 'restore', subject: from.name }),
+        // The activity log links only to backups in a vault.
+        ({ hosted, safetyBackup }) => (hosted ? undefined : safetyBackup),
       );
       return run(given, context);
     },

@@ -2,24 +2,16 @@ import type { VaultRetention } from '../core/config/policy';
 import { defined } from '../core/defined';
 import { toErrorInfo } from '../core/errors';
 import type { Backup } from '../core/model';
-import type { ClusterParts } from '../core/operations/context';
-import {
-  isHeldUp,
-  planPrune,
-  prune,
-  pruneStopped,
-  planPruneHosted,
-  pruneHosted,
-} from '../core/operations/prune';
+import { sideOf } from '../core/operations/context';
+import type { Side } from '../core/operations/context';
+import { isHeldUp, planPrune, prune, pruneStopped } from '../core/operations/prune';
 import type { PrunePlan, PruneResult, RecordPrune } from '../core/operations/prune';
 import { policyBackups, scheduledBackup, scheduledCheck } from '../core/operations/scheduled';
 import type { CheckRun, ScheduledRun, RecordRun } from '../core/operations/scheduled';
 import { paced } from '../core/operations/streams';
 import { checkBackup } from '../core/operations/verify';
 import type { CheckResult } from '../core/operations/verify';
-import { isHostedMode } from '../core/policy/hosted';
-import { policyBackup } from '../core/policy/policyBackup';
-import type { DecryptionSecrets, RunContext, Vault } from '../core/ports';
+import type { DecryptionSecrets, RunContext } from '../core/ports';
 import type { RetentionStop } from '../core/retention/guards';
 import { rhythmText } from '../core/retention/interval';
 import { openFolderVault } from '../vault/folderVault';
@@ -60,28 +52,15 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
   const vaultOf = ({ vault }: Pick<VaultPlace, 'vault'>, { log }: RunContext) =>
     openFolderVault(vaultOptions(vault, log));
 
-  /** Runs with the cluster's parts where its backups lie on the platform's side, else with its place in the vault. */
-  function onSide<T>(
-    place: PolicyPlace,
-    context: RunContext,
-    inVault: (parts: { vault: Vault; cluster: string }) => Promise<T>,
-    onPlatform: (parts: ClusterParts) => Promise<T>,
-  ): Promise<T> {
-    if ('vault' in place) return inVault({ ...place, vault: vaultOf(place, context) });
+  function onSide<T>(place: PolicyPlace, context: RunContext, run: (side: Side) => Promise<T>) {
+    if ('vault' in place) return run({ vault: vaultOf(place, context), cluster: place.cluster });
     return withParts(place.cluster, options, context.log, (parts) =>
-      isHostedMode(parts, place.mode)
-        ? onPlatform(parts)
-        : inVault({ vault: parts.vault, cluster: parts.name }),
+      run(sideOf(parts, place.mode)),
     );
   }
 
   const plan = (p: PolicyPlace & { policy: VaultRetention }, context: RunContext) =>
-    onSide(
-      p,
-      context,
-      (place) => planPrune({ ...place, policy: p.policy }, context),
-      (parts) => planPruneHosted(parts, p.policy, context),
-    );
+    onSide(p, context, (side) => planPrune({ ...side, policy: p.policy }, context));
 
   return {
     /** What a policy would delete now, and why. */
@@ -110,11 +89,8 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
       };
       const failure = ({ stopped: by }: PruneResult) => by && toErrorInfo(pruneStopped(by));
       const recorded: RecordPrune = (c, run) => record(activity, c, run, undefined, failure);
-      return onSide(
-        p,
-        context,
-        (place) => prune({ ...place, policy, plan: shown }, context, recorded),
-        (parts) => pruneHosted(parts, { policy, plan: shown }, context, recorded),
+      return onSide(p, context, (side) =>
+        prune({ ...side, policy, plan: shown }, context, recorded),
       );
     },
 
@@ -143,12 +119,7 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
      * given; those of a vault, which takes no secret, else.
      */
     policyBackups: (p: PolicyPlace, context: RunContext) =>
-      onSide(
-        p,
-        context,
-        async ({ vault, cluster }) => (await vault.list(cluster)).map(policyBackup),
-        (parts) => policyBackups(parts, 'vault' in p ? undefined : p.mode, context),
-      ),
+      onSide(p, context, (side) => policyBackups(side, context)),
 
     /**
      * Reads a backup back and keeps what was found in its manifest, as the agent does it: slowly, and where it can't be

@@ -15,7 +15,6 @@ import {
 } from '../core/errors';
 import type { HostedRef, Rehearsal, RestoreChoices } from '../core/model';
 import type { ClusterParts } from '../core/operations/context';
-import { planHostedRestore } from '../core/operations/hostedRestore';
 import { planRestore } from '../core/operations/planRestore';
 import { restore } from '../core/operations/restore';
 import type { StoredSource } from '../core/operations/source';
@@ -216,7 +215,7 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
       if (rehearsal === undefined) throw unsupported(parts.definition);
       const { ref, place, answers } = rehearsal;
       const choices = { answers };
-      const plan = await planHostedRestore(parts, { ref, choices, safetyBackup: false }, context);
+      const plan = await planRestore(ref, parts, { choices, safetyBackup: false }, context);
       return { ...plan, rehearsedIn: place };
     }),
 

@@ -7,6 +7,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import type { SecretLookup } from '../../core/config/secrets';
 import { coreErrors, fromErrorInfo, isClusterBackupError, toErrorInfo } from '../../core/errors';
 import type { Clock, DecryptionSecrets, Log, RunContext, SystemDefinition } from '../../core/ports';
+import { isHostedMode } from '../../core/policy/hosted';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
 import { vaultErrors } from '../../vault/errors';
 import type { Operations } from '../operations';
@@ -281,10 +282,7 @@ function folderOf(config: ClusterConfig): string {
 
 /** Whether the policy's backups stay on the platform. */
 function isHosted(config: ClusterConfig): boolean {
-  const { modes } = systemOf(config).capabilities;
-  const wanted = config.policy?.mode;
-  const mode = wanted === undefined ? modes[0] : modes.find(({ id }) => id === wanted);
-  return mode?.hosted === true;
+  return isHostedMode({ definition: systemOf(config) }, config.policy?.mode);
 }
 
 const RENEW_MS = 50_000;

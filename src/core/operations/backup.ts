@@ -3,7 +3,7 @@ import { defined } from '../defined';
 import { coreErrors, throwIfCancelled } from '../errors';
 import type { ErrorOccurrence } from '../errors';
 import { labelProblem } from '../model';
-import type { Backup, BackupScope, Manifest, HostedBackup, BackupChoices } from '../model';
+import type { Backup, BackupScope, Manifest, MadeBackup, BackupChoices } from '../model';
 import { isHostedMode } from '../policy/hosted';
 import type {
   BackupPlan,
@@ -18,7 +18,7 @@ import type { ClusterParts } from './context';
 import { hostedOf } from './context';
 import { newestOpens } from './newestOpens';
 import { clearKilled, finishInterrupted, lockedFor } from './resume';
-import { holding } from './whereWritable';
+import { holding, lockWhereWritable } from './whereWritable';
 import { writePlain, writeSealed } from './writeContent';
 
 export interface BackupOptions extends BackupChoices {
@@ -30,7 +30,8 @@ export interface BackupOptions extends BackupChoices {
 
 /**
  * Backs a cluster up into its vault: the bytes stream once from the cluster through hash, check and
- * encryption to the disk, and count as a backup only when all of it held.
+ * encryption to the disk, and count as a backup only when all of it held. In a `hosted` mode the platform makes and
+ * stores the backup, and is followed to its end.
  *
  * @throws `core.badLabel`, `vault.locked`, `config.otherPassphrase`, what the adapter refuses, `snapshot.*` when what arrives is damaged
  */
@@ -38,12 +39,17 @@ export async function backUp(
   parts: ClusterParts,
   options: BackupOptions,
   context: RunContext,
-): Promise<Backup> {
-  checkRequest(parts, options);
-  return holding(await parts.vault.lock(parts.name, 'backup'), context, async (c) => {
-    await clearKilled(parts, c);
+): Promise<MadeBackup> {
+  const { vault, name } = parts;
+  const inVault = !isHostedMode(parts, checkRequest(parts, options).mode);
+  // A full vault does not stop a backup on the platform.
+  const lock = inVault
+    ? vault.lock(name, 'backup')
+    : lockWhereWritable(vault, name, 'backup', context.log);
+  return holding(await lock, context, async (c) => {
+    if (inVault) await clearKilled(parts, c);
     await finishInterrupted(parts, c);
-    if (options.knownPassphrase !== true) await newestOpens(parts);
+    if (inVault && options.knownPassphrase !== true) await newestOpens(parts);
     return backUpLocked(parts, options, c);
   });
 }
@@ -53,10 +59,12 @@ export async function backUpLocked(
   parts: ClusterParts,
   options: BackupOptions,
   context: RunContext,
-): Promise<Backup> {
-  const request = checkRequest(parts, options, 'in the vault');
+): Promise<MadeBackup> {
+  const request = checkRequest(parts, options);
+  const { mode } = request;
+  if (isHostedMode(parts, mode)) return { hosted: await hostedOf(parts).create(request, context) };
   const ask = () => parts.adapter.backup?.(request, context);
-  return keepFrom(parts, { ...options, mode: request.mode }, ask, context);
+  return { backup: await keepFrom(parts, { ...options, mode }, ask, context) };
 }
 
 /** Keeps what `ask` gives in the vault; the caller holds the cluster's lock. */
@@ -158,14 +166,9 @@ function scopeTaken(
 /**
  * Refuses what can't be asked of the system, and returns the request for its adapter.
  *
- * @param stored where the mode has to store its backups
  * @throws `core.badLabel`, `core.unsupported`
  */
-export function checkRequest(
-  parts: ClusterParts,
-  choices: BackupChoices,
-  stored?: 'in the vault' | 'on the platform',
-): BackupRequest {
+export function checkRequest(parts: ClusterParts, choices: BackupChoices): BackupRequest {
   const { label, scope, on, answers } = choices;
   checkLabel(label, parts.definition);
   const { modes } = parts.definition.capabilities;
@@ -179,11 +182,6 @@ export function checkRequest(
   }
   checkScope(parts, scope);
   refusePlain(parts, scope);
-  const where = isHostedMode(parts, mode) ? 'on the platform' : 'in the vault';
-  if (stored !== undefined && stored !== where) {
-    const message = `A backup of ${parts.definition.title} in mode "${mode}" is stored ${where}, not ${stored}.`;
-    throw coreErrors.unsupported({ message });
-  }
   return { mode, ...defined({ label }), scope, on, encryption: parts.encryption, answers };
 }
 
@@ -245,21 +243,6 @@ export function blockedBackup(
     message: `Cluster "${cluster}" can't be backed up now: ${titles.join('; ')}.`,
     ...defined({ next }),
   };
-}
-
-/**
- * Has the platform make a backup that stays there, and follows it to its end.
- *
- * @throws `vault.locked` while something else is done to the cluster; what the platform says where it fails
- */
-export async function createHosted(
-  parts: ClusterParts,
-  options: BackupChoices,
-  context: RunContext,
-): Promise<HostedBackup> {
-  const { mode = hostedMode(parts) } = options;
-  const request = checkRequest(parts, { ...options, mode }, 'on the platform');
-  return lockedFor(parts, 'backup', context, (c) => hostedOf(parts).create(request, c));
 }
 
 /**

@@ -9,6 +9,7 @@ import type {
   HostedBackups,
 } from '../ports';
 import { coreErrors } from '../errors';
+import { isHostedMode } from '../policy/hosted';
 
 /** What an operation on one cluster works with; the callers put it together. */
 export interface ClusterParts {
@@ -20,6 +21,21 @@ export interface ClusterParts {
   encryptor: Encryptor;
   encryption: EncryptionRequest;
   decryption: DecryptionSecrets;
+}
+
+/** Where backups of a cluster are stored. Those in a vault need no connection and no secret. */
+export interface Side {
+  /** Has the cluster's lock in both cases. */
+  vault: Vault;
+  cluster: string;
+  /** Set if the backups are on the platform. */
+  platform?: ClusterParts | undefined;
+}
+
+/** Where the backups of a mode are stored. */
+export function sideOf(parts: ClusterParts, mode: string | undefined): Side {
+  const platform = isHostedMode(parts, mode) ? parts : undefined;
+  return { vault: parts.vault, cluster: parts.name, platform };
 }
 
 /** The backups on the cluster's platform. @throws `core.unsupported` if it has none, or lacks what is needed */

@@ -1,102 +1,71 @@
 import { createHash } from 'node:crypto';
 import { defined } from '../defined';
 import { coreErrors, throwIfCancelled, reworded } from '../errors';
-import type { HostedBackup, HostedRef, RestoreChoices } from '../model';
+import type { HostedBackup } from '../model';
 import type { HostedRestorePlan } from '../plan';
-import type { HostedRestoreLines, RunContext } from '../ports';
+import type { HostedRestoreRequest, RunContext } from '../ports';
 import { hostedMode } from './backup';
 import type { ClusterParts } from './context';
 import { hostedOf } from './context';
-import type { RestoreResult } from './itemisedRestore';
-import { refuseBlocked, refuseForeign, refuseOther } from './planGuards';
-import { forSafetyBackup } from './restore';
-import { lockedFor } from './resume';
+import { refuseBlocked, refuseOther } from './planGuards';
 
-export interface HostedRestoreOptions {
-  ref: HostedRef;
-  choices?: Pick<RestoreChoices, 'accept' | 'answers'> | undefined;
-  /** A backup of the present state is wanted first. */
-  safetyBackup: boolean;
-}
-
-/** Works out what a restore of a backup on the platform would do, and changes nothing. */
-export async function planHostedRestore(
+/** The platform's part of a restore plan, and how it makes the safety backup. */
+export async function askPlatform(
   parts: ClusterParts,
-  options: HostedRestoreOptions,
+  request: HostedRestoreRequest,
   context: RunContext,
-): Promise<HostedRestorePlan> {
-  return (await planned(parts, options, context)).plan;
-}
-
-/**
- * Carries out a confirmed plan: a backup of the present state where one is wanted, then the restore, followed to its
- * end. Just before, the platform is asked once more.
- *
- * @throws `core.planChanged` when backup or platform are not what was planned; `core.notRestorable` when the plan has
- *   blockers; what the platform says where it fails
- */
-export async function restoreHosted(
-  parts: ClusterParts,
-  { plan }: { plan: HostedRestorePlan },
-  context: RunContext,
-): Promise<RestoreResult> {
-  refuseForeign(plan, parts.name);
-  refuseBlocked(plan);
-  return lockedFor(parts, 'restore', context, async (c) => {
-    c.progress({ phase: 'Checking the plan' });
-    const { choices, safetyBackup } = plan;
-    const { id, group } = plan.backup;
-    const options = { ref: { id, group }, choices, safetyBackup };
-    const { plan: now, lines } = await planned(parts, options, c);
-    refuseOther(plan, now.items);
-    refuseBlocked(now);
-    if (now.fingerprint !== plan.fingerprint) {
-      throw coreErrors.planChanged({
-        message: `The backup ${plan.backup.name} has changed since the plan was made. Nothing was changed in the cluster.`,
-      });
-    }
-    if (plan.safetyBackup && !now.safetyBackup) {
-      throw coreErrors.planChanged({
-        message: `The safety backup in the plan can't be made any more: ${now.noSafetyBackup ?? 'the platform gives no reason.'} Nothing was changed.`,
-      });
-    }
-    const hosted = hostedOf(parts, 'restore');
-    const restore = async () => ({ checks: [], hosted: await hosted.restore(options, c) });
-    if (!safetyBackup) return restore();
-    const mode = lines.safety?.mode ?? hostedMode(parts) ?? '';
-    const before = await hosted.create({ ...lines.safety, mode }, forSafetyBackup(c));
-    const previous = `The previous state is in safety backup ${before.id} on the platform.`;
-    c.log.info(previous);
-    throwIfCancelled(c.signal);
-    try {
-      return { ...(await restore()), safetyBackup: before.id };
-    } catch (error) {
-      throw reworded(error, ({ next }) => ({ next: `${next} ${previous}`.trim() }));
-    }
-  });
-}
-
-async function planned(
-  parts: ClusterParts,
-  { ref, choices = {}, safetyBackup }: HostedRestoreOptions,
-  context: RunContext,
-): Promise<{ plan: HostedRestorePlan; lines: HostedRestoreLines }> {
-  const hosted = hostedOf(parts, 'planRestore');
-  const lines = await hosted.planRestore({ ref, choices, safetyBackup }, context);
-  const { backup, items, noSafetyBackup } = lines;
-  const plan: HostedRestorePlan = {
-    cluster: parts.name,
-    system: parts.definition.id,
+) {
+  const lines = await hostedOf(parts, 'planRestore').planRestore(request, context);
+  const { backup, items, noSafetyBackup, safety } = lines;
+  const { choices } = request;
+  const fingerprint = fingerprintOf(parts.name, backup, choices);
+  const found = {
     source: backup.name,
     backup,
     items,
     choices,
-    possible: !items.some(({ severity }) => severity === 'blocker'),
-    safetyBackup: safetyBackup && noSafetyBackup === undefined,
     ...defined({ noSafetyBackup }),
-    fingerprint: fingerprintOf(parts.name, backup, choices),
+    fingerprint,
   };
-  return { plan, lines };
+  return { found, safety: { ...safety, mode: safety?.mode ?? hostedMode(parts) } };
+}
+
+/**
+ * Asks the platform once more. It restores the backup itself, and is followed to its end.
+ *
+ * @throws `core.planChanged`; later what the platform says where it fails
+ */
+export async function readyOnPlatform(
+  parts: ClusterParts,
+  plan: HostedRestorePlan,
+  context: RunContext,
+) {
+  const { backup, choices, safetyBackup } = plan;
+  const request = { ref: { id: backup.id, group: backup.group }, choices, safetyBackup };
+  const { found: now, safety } = await askPlatform(parts, request, context);
+  refuseOther(plan, now.items);
+  refuseBlocked(plan, now.items);
+  if (now.fingerprint !== plan.fingerprint) {
+    throw coreErrors.planChanged({
+      message: `The backup ${backup.name} has changed since the plan was made. Nothing was changed in the cluster.`,
+    });
+  }
+  if (safetyBackup && now.noSafetyBackup !== undefined) {
+    throw coreErrors.planChanged({
+      message: `The safety backup in the plan can't be made any more: ${now.noSafetyBackup} Nothing was changed.`,
+    });
+  }
+  const hosted = hostedOf(parts, 'restore');
+  const run = async (previous: string | undefined) => {
+    if (previous !== undefined) throwIfCancelled(context.signal);
+    try {
+      return { checks: [], hosted: await hosted.restore(request, context) };
+    } catch (error) {
+      if (previous === undefined) throw error;
+      throw reworded(error, ({ next }) => ({ next: `${next} ${previous}`.trim() }));
+    }
+  };
+  return { safety, run };
 }
 
 /** The very backup and the very answers; how it stands may change meanwhile. */

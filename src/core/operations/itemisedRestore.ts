@@ -2,8 +2,8 @@ import type { Readable } from 'node:stream';
 import { someText } from '../../text/figures';
 import { defined } from '../defined';
 import { coreErrors } from '../errors';
-import type { ChangeResult, HostedBackup } from '../model';
-import type { PlannedChange, RestorePlan } from '../plan';
+import type { BackupChoices, ChangeResult, HostedBackup } from '../model';
+import type { AnyPlan, PlannedChange, RestorePlan } from '../plan';
 import type { ItemisedAdapter, RunContext, RestoreCheck } from '../ports';
 import type { ClusterParts } from './context';
 import { hasWork, openHead } from './planRestore';
@@ -16,18 +16,17 @@ export interface CheckedStream {
 }
 
 /**
- * Carries out a confirmed plan object by object, under the cluster's lock: plans once more, refuses when something
- * that was chosen would now be done otherwise, then a safety backup of what is touched, then the changes.
+ * Plans a restore object by object once more, and refuses when something that was chosen would now be done otherwise.
  *
- * @throws `core.planChanged`; `core.restoreIncomplete` with what was done and what was not
+ * @throws `core.planChanged`; later `core.restoreIncomplete` with what was done and what was not
  */
-export async function restoreItems(
+export async function readyItems(
   source: StoredSource,
   parts: ClusterParts & { adapter: ItemisedAdapter },
-  { plan, payloads = {} }: RestoreOptions,
+  { plan, payloads = {} }: RestoreOptions<RestorePlan>,
   context: RunContext,
-  steps: { safetyBackup(): Promise<string | undefined>; checked(): Promise<CheckedStream> },
-): Promise<RestoreResult> {
+  checked: () => Promise<CheckedStream>,
+): Promise<ReadyRestore> {
   const { adapter } = parts;
   const request = { content: plan.content, choices: plan.choices ?? {}, payloads };
   const now = await adapter.planChanges(
@@ -42,21 +41,23 @@ export async function restoreItems(
       ...defined({ next: blocker?.detail }),
     });
   }
-  const safetyBackup = await steps.safetyBackup();
-  const { stream, close } = await steps.checked();
-  let results: ChangeResult[];
-  try {
-    results = await adapter.applyChanges({ ...request, stream, changes: now.changes }, context);
-  } finally {
-    close();
-  }
-  for (const { id, result, message } of results) {
-    const line = `${id}: ${result}${message === undefined ? '' : `, ${message}`}`;
-    if (result === 'failed') context.log.error(line);
-    else context.log.info(line);
-  }
-  refuseIncomplete(plan, results, safetyBackup);
-  return { checks: [], changes: results, ...defined({ safetyBackup }) };
+  const run: ReadyRestore['run'] = async (previous) => {
+    const { stream, close } = await checked();
+    let results: ChangeResult[];
+    try {
+      results = await adapter.applyChanges({ ...request, stream, changes: now.changes }, context);
+    } finally {
+      close();
+    }
+    for (const { id, result, message } of results) {
+      const line = `${id}: ${result}${message === undefined ? '' : `, ${message}`}`;
+      if (result === 'failed') context.log.error(line);
+      else context.log.info(line);
+    }
+    refuseIncomplete(plan, results, previous);
+    return { checks: [], changes: results };
+  };
+  return { safety: { scope: plan.safetyScope }, run };
 }
 
 /** What the person confirmed is what is done: another action, name or target needs another look. */
@@ -84,7 +85,7 @@ function refuseOther(plan: RestorePlan, now: readonly PlannedChange[]): void {
 function refuseIncomplete(
   plan: RestorePlan,
   results: readonly ChangeResult[],
-  safetyBackup: string | undefined,
+  previous: string | undefined,
 ): void {
   const failed = results.filter(({ result }) => result === 'failed');
   const missing = results.filter(({ result }) => result === 'notReached');
@@ -97,8 +98,7 @@ function refuseIncomplete(
       : `failed: ${someText(failed.map(({ id, message }) => `${id} (${message ?? 'no reason given'})`))}`,
     missing.length === 0 ? undefined : `not started: ${someText(missing.map(({ id }) => id))}`,
   ];
-  const back =
-    safetyBackup === undefined ? '' : ` The previous state is in safety backup ${safetyBackup}.`;
+  const back = previous === undefined ? '' : ` ${previous}`;
   throw coreErrors.restoreIncomplete({
     message: `${parts.filter((part) => part !== undefined).join('; ')}.`,
     next: `Fix the problem in the message, then restore again. Completed parts are kept, and only the missing parts are restored.${back}`,
@@ -106,9 +106,20 @@ function refuseIncomplete(
   });
 }
 
-export interface RestoreOptions {
+/** A restore whose plan was made once more under the lock, and has not changed. */
+export interface ReadyRestore {
+  /** What the safety backup contains, and how it is made. */
+  safety: BackupChoices;
+  /**
+   * Changes the cluster.
+   * @param previous a sentence for errors that names the safety backup
+   */
+  run(previous: string | undefined): Promise<RestoreResult>;
+}
+
+export interface RestoreOptions<Plan = AnyPlan> {
   /** The plan that the person saw and confirmed. */
-  plan: RestorePlan;
+  plan: Plan;
   /** Secrets to check with afterwards, where the restore brings other tokens back. */
   checkSecrets?: Readonly<Record<string, string>> | undefined;
   /** The payloads that the plan was made with. */

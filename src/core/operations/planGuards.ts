@@ -33,10 +33,13 @@ export function refuseForeign({ cluster }: AnyPlan, name: string): void {
   });
 }
 
-/** @throws `core.notRestorable` where the plan has blockers */
-export function refuseBlocked({ possible, items, cluster, source }: AnyPlan): void {
-  if (possible) return;
-  const blockers = items.filter(({ severity }) => severity === 'blocker');
+/**
+ * @param now the lines as they are just before it is carried out
+ * @throws `core.notRestorable` where the plan has blockers
+ */
+export function refuseBlocked({ possible, items, cluster, source }: AnyPlan, now = items): void {
+  const blockers = now.filter(({ severity }) => severity === 'blocker');
+  if (possible && blockers.length === 0) return;
   throw coreErrors.notRestorable({
     message: `Cluster "${cluster}" can't be restored from ${source}: ${blockers.map((b) => b.title).join('; ')}.`,
     ...defined({ next: blockers[0]?.detail }),

@@ -2,12 +2,20 @@ import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { defined } from '../defined';
 import { coreErrors, toErrorInfo } from '../errors';
-import type { Inventory, RestoreChoices } from '../model';
-import type { PlannedChange, RestoreComparison, RestorePlan, RestorePlanItem } from '../plan';
+import type { HostedRef, Inventory, RestoreChoices } from '../model';
+import type {
+  AnyPlan,
+  HostedRestorePlan,
+  PlannedChange,
+  RestoreComparison,
+  RestorePlan,
+  RestorePlanItem,
+} from '../plan';
 import { warning, blocker } from '../planLines';
 import { isItemised, restoresFromVault } from '../ports';
 import type { ItemisedPlan, RunContext, SnapshotReport, WholePlan } from '../ports';
 import type { ClusterParts } from './context';
+import { askPlatform } from './hostedRestore';
 import { openPlain } from './source';
 import type { StoredSource } from './source';
 import { isDamageCode, verifySource } from './verifySource';
@@ -41,16 +49,43 @@ async function keyItems({ encryptor, encryption }: ClusterParts): Promise<Restor
   return warnings.map(({ code, message, next }) => warning(code, message, next));
 }
 
+/** A plan has the form of its source. */
+type PlanOf<Source> = Source extends StoredSource ? RestorePlan : HostedRestorePlan;
+
+/** Works out what a restore of stored bytes, or of a backup on the platform, would do. Changes nothing. */
+export async function planRestore<Source extends StoredSource | HostedRef>(
+  source: Source,
+  parts: ClusterParts,
+  options: PlanOptions,
+  context: RunContext,
+): Promise<PlanOf<Source>> {
+  const { choices = {}, safetyBackup } = options;
+  const from: StoredSource | HostedRef = source;
+  const found =
+    'open' in from
+      ? await readAndCompare(from, parts, options, context)
+      : (await askPlatform(parts, { ref: from, choices, safetyBackup }, context)).found;
+  const isBlocked = found.items.some(({ severity }) => severity === 'blocker');
+  const plan: AnyPlan = {
+    cluster: parts.name,
+    system: parts.definition.id,
+    ...found,
+    possible: !isBlocked && (!('changes' in found) || hasWork(found.changes)),
+    safetyBackup: safetyBackup && found.noSafetyBackup === undefined,
+  };
+  return plan as PlanOf<Source>;
+}
+
 /**
- * Works out what a restore would do, and changes nothing: reads the whole backup, asks the cluster what it
- * holds, and lists what has to be known. A damaged backup or a cluster that can't take it is a blocker.
+ * Reads the whole backup, asks the cluster what it holds, and lists what has to be known. A damaged backup or a cluster
+ * that can't take it is a blocker.
  */
-export async function planRestore(
+async function readAndCompare(
   source: StoredSource,
   parts: ClusterParts,
   options: PlanOptions,
   context: RunContext,
-): Promise<RestorePlan> {
+): Promise<Omit<RestorePlan, 'cluster' | 'system' | 'possible' | 'safetyBackup'>> {
   const { adapter } = parts;
   if (!restoresFromVault(adapter)) throw notRestored(parts);
   context.progress({ phase: 'Reading the contents of the cluster' });
@@ -83,8 +118,6 @@ export async function planRestore(
   const time = content.identity.time ?? manifest?.created;
   const now = context.clock.now().getTime();
   return {
-    cluster: parts.name,
-    system: parts.definition.id,
     ...defined({ backupId: manifest?.id }),
     source: source.name,
     ...(time !== undefined && {
@@ -95,14 +128,8 @@ export async function planRestore(
     current,
     comparison: own.changes === undefined ? compare(content, current) : [],
     items,
-    ...defined({ changes: own.changes }),
-    ...(own.changes === undefined && options.choices === undefined
-      ? {}
-      : { choices: options.choices ?? {} }),
-    ...defined({ safetyScope: own.safety, looks: own.looks }),
-    possible: !items.some((i) => i.severity === 'blocker') && hasWork(own.changes),
-    safetyBackup: wantsSafety && full === undefined,
-    ...defined({ noSafetyBackup }),
+    ...defined({ changes: own.changes, choices: options.choices ?? (own.changes && {}) }),
+    ...defined({ safetyScope: own.safety, looks: own.looks, noSafetyBackup }),
     ...(tokens !== undefined && { asksForSecret: { field: 'token', reason: tokens.title } }),
     fingerprint,
   };

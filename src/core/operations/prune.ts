@@ -2,20 +2,18 @@ import type { VaultRetention } from '../config/policy';
 import { defined } from '../defined';
 import type { ClusterBackupError } from '../errors';
 import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo, reworded } from '../errors';
-import type { Manifest } from '../model';
+import type { HostedRef, Manifest } from '../model';
 import { decideHosted } from '../policy/hosted';
 import { policyBackup } from '../policy/policyBackup';
 import type { PolicyBackup } from '../policy/policyBackup';
-import type { RunContext, Vault } from '../ports';
+import type { RunContext, Vault, VaultLock } from '../ports';
 import { decide } from '../retention/decide';
 import type { RetentionStop } from '../retention/guards';
 import { isVerified, isWhole } from '../retention/guards';
-import type { ClusterParts } from './context';
+import type { ClusterParts, Side } from './context';
 import { hostedOf } from './context';
-import { planHostedRemove, refuseBlockedRemoval } from './remove';
+import { lockedOn, removeOnPlatform } from './remove';
 import { isAsWritten, isLongUnread, restsOn } from './restsOn';
-import { lockedFor } from './resume';
-import { lockWhereWritable, holding } from './whereWritable';
 
 /** A row of a prune's plan. */
 export interface PruneItem {
@@ -61,9 +59,7 @@ export type RecordPrune = (
   run: (context: RunContext) => Promise<PruneResult>,
 ) => Promise<PruneResult>;
 
-interface PruneParts {
-  vault: Vault;
-  cluster: string;
+interface PruneParts extends Side {
   policy: VaultRetention;
 }
 
@@ -75,12 +71,22 @@ export async function planPrune(parts: PruneParts, context: RunContext): Promise
 /** What a prune has read itself: whether each backup is as it was written, by id. */
 type Read = Map<string, boolean>;
 
+/** What the policy says about the backups of one side. */
+interface Judged extends Pick<PrunePlan, 'items'> {
+  now: Date;
+  lastGood?: string | undefined;
+  stopped: RetentionStop | undefined;
+  /** None on a platform, whose backups can't be read from here. */
+  restsOn: PolicyBackup[];
+  /** How the platform addresses its backups. */
+  refs?: readonly HostedRef[];
+}
+
 /** A plan, with what it rests on. */
-interface Look {
+interface Look extends Pick<Judged, 'restsOn' | 'refs'> {
   plan: PrunePlan;
   /** Ids of what goes. */
   going: Set<string>;
-  restsOn: PolicyBackup[];
 }
 
 /** Looks until all that the plan rests on was seen to be whole; reads only what nobody has read for long. */
@@ -95,12 +101,29 @@ async function lookClosely(parts: PruneParts, context: RunContext, read: Read): 
   }
 }
 
-async function look(
+async function look(parts: PruneParts, context: RunContext, read: Read): Promise<Look> {
+  const { cluster, policy, platform } = parts;
+  context.progress({ phase: 'Checking the backups' });
+  const { now, items, lastGood, stopped, ...more } = await (platform === undefined
+    ? judgeInVault(parts, context, read)
+    : judgeOnPlatform(platform, policy, context));
+  const going = items.filter(({ keep }) => !keep);
+  const plan = {
+    cluster,
+    at: now.toISOString(),
+    policy,
+    items,
+    frees: bytesOf(going),
+    ...defined({ lastGood, stopped }),
+  };
+  return { ...more, plan, going: new Set(going.map(({ id }) => id)) };
+}
+
+async function judgeInVault(
   { vault, cluster, policy }: PruneParts,
   context: RunContext,
   read: Read,
-): Promise<Look> {
-  context.progress({ phase: 'Checking the backups' });
+): Promise<Judged> {
   const backups = await vault.list(cluster);
   throwIfCancelled(context.signal);
   const now = context.clock.now();
@@ -117,9 +140,23 @@ async function look(
     (one) => one.created <= now.getTime() && isVerified(one) && isWhole(one),
   );
   const lastGood = good && new Date(good.created).toISOString();
-  const plan = { ...planOf(cluster, now, policy, items), ...defined({ lastGood, stopped }) };
-  const going = new Set(items.flatMap(({ id, keep }) => (keep ? [] : [id])));
-  return { plan, going, restsOn: restsOn(judged, now.getTime()) };
+  return { now, items, lastGood, stopped, restsOn: restsOn(judged, now.getTime()) };
+}
+
+async function judgeOnPlatform(
+  parts: ClusterParts,
+  policy: VaultRetention,
+  context: RunContext,
+): Promise<Judged> {
+  const { backups } = await hostedOf(parts).list(context);
+  throwIfCancelled(context.signal);
+  const now = context.clock.now();
+  const { decisions, stopped } = decideHosted(parts.definition, policy, backups, now);
+  const items = backups.flatMap(({ name, created = '', bytes = 0 }, at): PruneItem[] => {
+    const decision = decisions[at];
+    return decision === undefined ? [] : [{ ...decision, file: name, created, bytes }];
+  });
+  return { now, items, stopped, restsOn: [], refs: backups };
 }
 
 /** Whether a plan's guards would still say the same: a check goes on beside a prune, and files can go. */
@@ -136,19 +173,18 @@ async function isAsSeen(vault: Vault, restsOn: readonly PolicyBackup[]): Promise
  * Deletes what a policy lets go of, the oldest first, under the cluster's lock and decided anew there; and once more
  * where a check, which goes on beside it, has found out something that a guard goes by. What the guards rest on is read
  * before, where only an old check vouches for it. One that is pinned meanwhile stays. The first that can't be deleted
- * ends it; what went before stays gone, as the policy says so.
+ * ends it; what went before stays gone, as the policy says so. A platform is asked before each deletion, and may forbid it.
  *
  * @param plan what a person was shown: nothing goes that it does not name. Left out: whatever goes by now.
- * @throws `vault.locked`, `vault.lockLost`, `vault.notRemoved`, `core.cancelled`
+ * @throws `vault.locked`, `vault.lockLost`, `vault.notRemoved`, `core.notRemovable`, `core.cancelled`, what the platform says
  */
 export async function prune(
   parts: PruneParts & { plan?: PrunePlan | undefined },
   context: RunContext,
   record: RecordPrune = (c, run) => run(c),
 ): Promise<PruneResult> {
-  const { vault, cluster, plan } = parts;
-  const lock = await lockWhereWritable(vault, cluster, 'prune', context.log);
-  const run = async (c: RunContext) => {
+  const { vault, platform, plan } = parts;
+  const run = async (c: RunContext, lock: VaultLock) => {
     const read: Read = new Map();
     let now = await lookClosely(parts, c, read);
     const removed = await removeEach(goingOf(now.plan, plan), c, async ({ id }) => {
@@ -156,13 +192,15 @@ export async function prune(
       if (!now.going.has(id)) return false;
       if (lock.signal.aborted) throw lock.signal.reason;
       let isGoing = true;
-      await vault.remove(id, undefined, (manifest) => (isGoing = mayGo(manifest)));
+      if (platform)
+        await removeOnPlatform(platform, now.refs?.find((ref) => ref.id === id) ?? { id }, c);
+      else await vault.remove(id, undefined, (manifest) => (isGoing = mayGo(manifest)));
       return isGoing;
     });
     const { stopped } = now.plan;
     return { removed, frees: bytesOf(removed), ...defined({ stopped }) };
   };
-  return holding(lock, context, (c) => record(c, run));
+  return lockedOn(parts, 'prune', context, (locked, lock) => record(locked, (c) => run(c, lock)));
 }
 
 /** What somebody may have found out or wished since all was decided. */
@@ -233,61 +271,4 @@ function endedBy(error: unknown, done: number, of: number): Error {
 
 export function bytesOf(items: readonly PruneItem[]): number {
   return items.reduce((sum, { bytes }) => sum + bytes, 0);
-}
-
-/**
- * What a policy would delete on a platform; changes nothing. `decideHosted` says what is judged there at all.
- */
-export async function planPruneHosted(
-  parts: ClusterParts,
-  policy: VaultRetention,
-  context: RunContext,
-): Promise<PrunePlan> {
-  return (await lookOnPlatform(parts, policy, context)).plan;
-}
-
-async function lookOnPlatform(parts: ClusterParts, policy: VaultRetention, context: RunContext) {
-  context.progress({ phase: 'Checking the backups' });
-  const { backups } = await hostedOf(parts).list(context);
-  throwIfCancelled(context.signal);
-  const now = context.clock.now();
-  const { decisions, stopped } = decideHosted(parts.definition, policy, backups, now);
-  const items = backups.flatMap(({ name, created = '', bytes = 0 }, at): PruneItem[] => {
-    const decision = decisions[at];
-    return decision === undefined ? [] : [{ ...decision, file: name, created, bytes }];
-  });
-  return { backups, plan: { ...planOf(parts.name, now, policy, items), ...defined({ stopped }) } };
-}
-
-function planOf(cluster: string, now: Date, policy: VaultRetention, items: PruneItem[]): PrunePlan {
-  const frees = bytesOf(items.filter(({ keep }) => !keep));
-  return { cluster, at: now.toISOString(), policy, items, frees };
-}
-
-/**
- * Deletes the platform's backups that a policy does not keep, each as a person would: with the platform's own plan, which
- * may forbid it.
- *
- * @param plan as for `prune`
- * @throws `vault.locked`, `core.notRemovable`, what the platform says
- */
-export async function pruneHosted(
-  parts: ClusterParts,
-  { policy, plan }: { policy: VaultRetention; plan?: PrunePlan | undefined },
-  context: RunContext,
-  record: RecordPrune = (c, run) => run(c),
-): Promise<PruneResult> {
-  const prune = async (c: RunContext): Promise<PruneResult> => {
-    const { backups, plan: now } = await lookOnPlatform(parts, policy, c);
-    const groups = new Map(backups.map(({ id, group }) => [id, group]));
-    const { stopped } = now;
-    const removed = await removeEach(goingOf(now, plan), c, async ({ id }) => {
-      const ref = { id, group: groups.get(id) };
-      refuseBlockedRemoval(await planHostedRemove(parts, ref, c));
-      await hostedOf(parts, 'remove').remove(ref, c);
-      return true;
-    });
-    return { removed, frees: bytesOf(removed), ...defined({ stopped }) };
-  };
-  return lockedFor(parts, 'prune', context, (c) => record(c, prune));
 }

@@ -1,16 +1,15 @@
 import { defined } from '../defined';
 import { coreErrors } from '../errors';
 import type { Backup, HostedBackup, HostedRef } from '../model';
-import type { RemovePlan } from '../plan';
+import type { PlanLine, RemovePlan } from '../plan';
 import { warning } from '../planLines';
 import { policyBackup } from '../policy/policyBackup';
-import type { Log, RunContext, Vault } from '../ports';
+import type { RunContext, VaultLock } from '../ports';
 import { beforeDeletion } from '../retention/guards';
-import type { ClusterParts } from './context';
+import type { ClusterParts, Side } from './context';
 import { hostedOf } from './context';
 import { refuseOther } from './planGuards';
 import { lockedFor } from './resume';
-import { lockWhereWritable } from './whereWritable';
 
 /** Whether a backup lies in a vault; the platform keeps it otherwise. */
 export function isStored(backup: Backup | HostedBackup): backup is Backup {
@@ -41,50 +40,52 @@ export function planRemoval(
 }
 
 /**
- * Deletes a backup of a vault while nobody else works on its cluster; also from a disk that is full.
+ * Deletes a backup while nobody else works on its cluster; also if the disk of the vault is full.
  *
- * @param discard how to put a file away, e.g. into the system's trash; default: for good
- * @throws `vault.locked`, `vault.notRemoved`
+ * @param discard how to put a file of the vault away, e.g. into the system's trash; default: for good
+ * @throws `vault.locked`, `vault.notRemoved`, and as `removeOnPlatform`
  */
-export async function removeStored(
-  { manifest: { id, cluster } }: Backup,
-  vault: Vault,
-  log: Log,
+export async function remove(
+  side: Side,
+  { backup, items }: RemovePlan,
+  context: RunContext,
   discard?: (path: string) => Promise<void>,
 ): Promise<void> {
-  const lock = await lockWhereWritable(vault, cluster, 'delete', log);
-  await vault.remove(id, discard).finally(() => lock.release());
+  if (!isStored(backup)) refuseBlockedRemoval({ backup, items });
+  await lockedOn(side, 'delete', context, (c) => {
+    if (isStored(backup)) return side.vault.remove(backup.manifest.id, discard);
+    if (side.platform === undefined) throw new Error(`Whose platform keeps ${backup.name}?`);
+    c.progress({ phase: 'Checking the plan' });
+    return removeOnPlatform(side.platform, backup, c, items);
+  });
 }
 
-/** What has to be known before a backup on the platform is deleted. */
-export async function planHostedRemove(
-  parts: ClusterParts,
-  ref: HostedRef,
+/** As `lockedFor`. The cluster is not asked for backups in a vault. */
+export function lockedOn<T>(
+  { vault, cluster, platform }: Side,
+  purpose: string,
   context: RunContext,
-): Promise<RemovePlan<HostedBackup>> {
-  return hostedOf(parts, 'planRemove').planRemove(ref, context);
+  run: (context: RunContext, lock: VaultLock) => Promise<T>,
+): Promise<T> {
+  return lockedFor({ vault, name: cluster, adapter: platform?.adapter }, purpose, context, run);
 }
 
 /**
- * Deletes a backup on the platform, for good.
+ * Asks the platform whether a backup can be deleted now, and deletes it. The caller holds the cluster's lock.
  *
- * @throws `core.planChanged` where something is to be known that was not in the plan; `core.notRemovable`; what the
- *   platform says
+ * @param confirmed the lines that a person has read
+ * @throws `core.planChanged` if there is a new warning; `core.notRemovable`; what the platform says
  */
-export async function removeHosted(
+export async function removeOnPlatform(
   parts: ClusterParts,
-  { plan }: { plan: RemovePlan<HostedBackup> },
+  { id, group }: HostedRef,
   context: RunContext,
+  confirmed?: readonly PlanLine[],
 ): Promise<void> {
-  refuseBlockedRemoval(plan);
-  await lockedFor(parts, 'delete', context, async (c) => {
-    const { id, group } = plan.backup;
-    c.progress({ phase: 'Checking the plan' });
-    const now = await planHostedRemove(parts, { id, group }, c);
-    refuseOther({ cluster: parts.name, items: plan.items }, now.items);
-    refuseBlockedRemoval(now);
-    await hostedOf(parts, 'remove').remove({ id, group }, c);
-  });
+  const now = await hostedOf(parts, 'planRemove').planRemove({ id, group }, context);
+  if (confirmed !== undefined) refuseOther({ cluster: parts.name, items: confirmed }, now.items);
+  refuseBlockedRemoval(now);
+  await hostedOf(parts, 'remove').remove({ id, group }, context);
 }
 
 /** @throws `core.notRemovable` where a line of the plan blocks */

@@ -3,14 +3,16 @@ import { defined } from '../defined';
 import type { ClusterBackupError } from '../errors';
 import { coreErrors, throwIfCancelled, toErrorInfo, reworded } from '../errors';
 import { lacksText } from '../model';
-import type { Backup, BackupScope } from '../model';
+import type { Backup, BackupChoices, HostedRef, MadeBackup } from '../model';
+import { isHosted } from '../plan';
 import type { RestorePlan } from '../plan';
 import { isItemised, restoresFromVault } from '../ports';
-import type { RunContext, Vault, WholeRequest, Progress } from '../ports';
+import type { RunContext, Vault, WholeAdapter, WholeRequest, Progress } from '../ports';
 import { backUpLocked } from './backup';
 import type { ClusterParts } from './context';
-import { restoreItems } from './itemisedRestore';
-import type { CheckedStream, RestoreOptions, RestoreResult } from './itemisedRestore';
+import { readyOnPlatform } from './hostedRestore';
+import { readyItems } from './itemisedRestore';
+import type { CheckedStream, ReadyRestore, RestoreOptions, RestoreResult } from './itemisedRestore';
 import { refuseBlocked, refuseForeign, refuseOther } from './planGuards';
 import { notRestored, planFingerprint } from './planRestore';
 import { lockedFor } from './resume';
@@ -20,15 +22,13 @@ import { verifySource } from './verifySource';
 import { isUnwritable, whereWritable } from './whereWritable';
 
 /**
- * Carries out a confirmed plan: a safety backup of the present state, then the restore, then the check that
- * the cluster holds what the snapshot held. The snapshot is checked once more as it is sent, and its last
- * bytes leave only when that check has passed, so the cluster never gets a whole message of damaged content.
+ * Carries out a confirmed plan under the cluster's lock: plans once more, makes the safety backup, and restores.
  *
  * @throws `core.planChanged` when backup or cluster are not what was planned; `core.notRestorable` when the
  *   plan has blockers; `core.checkAfterRestore` when the cluster holds something else afterwards
  */
 export async function restore(
-  source: StoredSource,
+  source: StoredSource | HostedRef,
   parts: ClusterParts,
   options: RestoreOptions,
   context: RunContext,
@@ -38,64 +38,82 @@ export async function restore(
   refuseBlocked(plan);
   return lockedFor(parts, 'restore', context, async (locked) => {
     locked.progress({ phase: 'Checking the plan' });
-    const { adapter } = parts;
-    if (isItemised(adapter, plan.choices)) {
-      return restoreItems(source, { ...parts, adapter }, options, locked, {
-        safetyBackup: () => safetyBackupFor(plan, parts, locked),
-        checked: () =>
-          adapter.comparesContent === true
-            ? plainStream(source, parts, locked)
-            : checkedStream(source, parts, plan, locked),
-      });
-    }
-    if (!restoresFromVault(adapter)) throw notRestored(parts);
-    const request: WholeRequest = {
-      content: plan.content,
-      manifest: source.backup?.manifest ?? source.manifest,
-      choices: plan.choices ?? {},
-      payloads: options.payloads ?? {},
-    };
-    const { items, removesFirst } = await adapter.planRestore(request, locked);
-    refuseBlocked({ ...plan, items, possible: !items.some((i) => i.severity === 'blocker') });
-    refuseOther(plan, items);
-
-    const safetyBackup = await safetyBackupFor(plan, parts, locked);
-    if (removesFirst === true) await readOnceMore(source, parts, plan, locked);
-    const { stream, close } = await checkedStream(source, parts, plan, locked);
-    try {
-      await adapter.restore({ ...request, stream, size: plan.content.contentBytes }, locked);
-    } finally {
-      close();
-    }
-    locked.progress({ phase: 'Checking the cluster' });
-    const checks = await adapter.checkRestored(request, options.checkSecrets ?? {}, locked);
-    const result = { checks, ...defined({ safetyBackup }) };
-    const wrong = checks.filter((c) => c.found !== undefined && c.found !== c.expected);
-    if (wrong.length > 0) {
-      const list = wrong.map((c) => `${c.name}: ${c.expected} expected, ${c.found ?? '?'} found`);
-      throw coreErrors.checkAfterRestore({
-        message: `Cluster "${parts.name}" accepted the snapshot, but its contents differ from it (${list.join('; ')}).`,
-        ...(safetyBackup !== undefined && {
-          next: `Check the differences. The previous state is in safety backup ${safetyBackup}.`,
-        }),
-      });
-    }
-    return result;
+    const ready = await planAgain(source, parts, options, locked);
+    if (!plan.safetyBackup) return ready.run(undefined);
+    const { id, previous } = await safetyBackup(parts, ready.safety, locked);
+    return { ...(await ready.run(previous)), safetyBackup: id };
   });
 }
 
-async function safetyBackupFor(
-  plan: RestorePlan,
+/** The step that differs: a platform restores by itself, a system object by object or as a whole. */
+function planAgain(
+  source: StoredSource | HostedRef,
   parts: ClusterParts,
+  { plan, ...given }: RestoreOptions,
   context: RunContext,
-): Promise<string | undefined> {
-  if (!plan.safetyBackup) return undefined;
-  const safety = await makeSafetyBackup(parts, plan.safetyScope, context).catch(
+): Promise<ReadyRestore> {
+  if (isHosted(plan)) return readyOnPlatform(parts, plan, context);
+  const { adapter } = parts;
+  if (!('open' in source) || !restoresFromVault(adapter)) throw notRestored(parts);
+  const options = { ...given, plan };
+  if (!isItemised(adapter, plan.choices))
+    return readyWhole(source, { ...parts, adapter }, options, context);
+  return readyItems(source, { ...parts, adapter }, options, context, () =>
+    adapter.comparesContent === true
+      ? plainStream(source, parts, context)
+      : checkedStream(source, parts, plan, context),
+  );
+}
+
+/**
+ * The snapshot is checked once more as it is sent, and its last bytes leave only when that check has passed, so the
+ * cluster never gets a whole message of damaged content. Afterwards the cluster has to hold what the snapshot held.
+ */
+async function readyWhole(
+  source: StoredSource,
+  parts: ClusterParts & { adapter: WholeAdapter },
+  { plan, payloads = {}, checkSecrets = {} }: RestoreOptions<RestorePlan>,
+  context: RunContext,
+): Promise<ReadyRestore> {
+  const { adapter } = parts;
+  const request: WholeRequest = {
+    content: plan.content,
+    manifest: source.backup?.manifest ?? source.manifest,
+    choices: plan.choices ?? {},
+    payloads,
+  };
+  const { items, removesFirst } = await adapter.planRestore(request, context);
+  refuseBlocked(plan, items);
+  refuseOther(plan, items);
+  const run: ReadyRestore['run'] = async (previous) => {
+    if (removesFirst === true) await readOnceMore(source, parts, plan, context);
+    const { stream, close } = await checkedStream(source, parts, plan, context);
+    try {
+      await adapter.restore({ ...request, stream, size: plan.content.contentBytes }, context);
+    } finally {
+      close();
+    }
+    context.progress({ phase: 'Checking the cluster' });
+    const checks = await adapter.checkRestored(request, checkSecrets, context);
+    const wrong = checks.filter((c) => c.found !== undefined && c.found !== c.expected);
+    if (wrong.length === 0) return { checks };
+    const list = wrong.map((c) => `${c.name}: ${c.expected} expected, ${c.found ?? '?'} found`);
+    throw coreErrors.checkAfterRestore({
+      message: `Cluster "${parts.name}" accepted the snapshot, but its contents differ from it (${list.join('; ')}).`,
+      ...defined({ next: previous && `Check the differences. ${previous}` }),
+    });
+  };
+  return { safety: { scope: plan.safetyScope }, run };
+}
+
+/** Makes the safety backup. Returns its ID, and a sentence that names it. */
+async function safetyBackup(parts: ClusterParts, choices: BackupChoices, context: RunContext) {
+  const { backup, hosted } = await makeSafetyBackup(parts, choices, context).catch(
     (error: unknown) => {
       throw isUnwritable(error) ? noSafetyBackup(error) : error;
     },
   );
-  const { id, incomplete } = safety.manifest;
+  const incomplete = backup?.manifest.incomplete;
   if (incomplete !== undefined) {
     // What it lacks may be the very thing that is about to be replaced.
     throw coreErrors.notRestorable({
@@ -103,8 +121,10 @@ async function safetyBackupFor(
       next: 'Stop the programs that use the missing data and restore again, or restore without a safety backup.',
     });
   }
-  context.log.info(`Safety backup ${id} written to ${safety.path}.`);
-  return id;
+  const { id } = hosted ?? backup.manifest;
+  const previous = `The previous state is in safety backup ${id}${hosted ? ' on the platform' : ''}.`;
+  context.log.info(backup ? `Safety backup ${id} written to ${backup.path}.` : previous);
+  return { id, previous };
 }
 
 /** Who needs the restore now, and has no other vault, can go without. */
@@ -113,12 +133,6 @@ function noSafetyBackup(cause: unknown): ClusterBackupError {
     message: `The safety backup failed, so nothing was changed. ${message}`,
     next: `${next} Or restore without a safety backup. You then cannot get back what the cluster contains now.`,
   }));
-}
-
-/** A context whose progress says that it is that of the safety backup. */
-export function forSafetyBackup(context: RunContext): RunContext {
-  const progress: Progress = (u) => context.progress({ ...u, phase: `Safety backup: ${u.phase}` });
-  return { ...context, progress };
 }
 
 /** What left the cluster with content of the backup, if not with all of it as it was. */
@@ -159,31 +173,34 @@ export async function notingRestore<T>(
 }
 
 /**
- * Backs up what the cluster holds. Where the cluster refuses the first mode, as a degraded one refuses a
+ * Backs up what the cluster holds. Where no mode is named and the cluster refuses the first, as a degraded one refuses a
  * consistent backup, the next mode is taken: a restore is often what mends it.
  */
 async function makeSafetyBackup(
   parts: ClusterParts,
-  scope: BackupScope | undefined,
+  choices: BackupChoices,
   context: RunContext,
-): Promise<Backup> {
+): Promise<MadeBackup> {
   // What stays on the platform's side may go away with what is restored over.
   const modes = parts.definition.capabilities.modes.filter(({ hosted }) => hosted !== true);
-  const [first, ...others] = modes;
+  const [first, second] = choices.mode === undefined ? modes.map(({ id }) => id) : [choices.mode];
   // Keys that have expired must not stand in the way of a restore; the plan has said so.
   const { encryption: usual } = parts;
   const encryption = usual.kind === 'openpgp' ? { ...usual, evenExpired: true } : usual;
-  const safety = forSafetyBackup(context);
+  const progress: Progress = (u) => context.progress({ ...u, phase: `Safety backup: ${u.phase}` });
   const inMode = (mode: string | undefined) =>
-    backUpLocked({ ...parts, encryption }, { mode, scope, origin: { kind: 'safety' } }, safety);
+    backUpLocked(
+      { ...parts, encryption },
+      { ...choices, mode, origin: { kind: 'safety' } },
+      { ...context, progress },
+    );
   try {
-    return await inMode(first?.id);
+    return await inMode(first);
   } catch (error) {
     const info = toErrorInfo(error);
-    const [second] = others;
     if (info.category !== 'refused' || second === undefined) throw error;
-    context.log.warn(`${info.message} The safety backup is made in mode "${second.id}" instead.`);
-    return inMode(second.id);
+    context.log.warn(`${info.message} The safety backup is made in mode "${second}" instead.`);
+    return inMode(second);
   }
 }
 

@@ -1,4 +1,4 @@
-import type { RunContext } from '../ports';
+import type { Adapter, RunContext, VaultLock } from '../ports';
 import type { ClusterParts } from './context';
 import { lockWhereWritable, holding } from './whereWritable';
 
@@ -45,16 +45,16 @@ export async function resumeInterrupted(
   return holding(lock, context, (c) => finishInterrupted(parts, c));
 }
 
-/** Runs while nobody else works on the cluster, after what a run before was cut off in has been finished. */
+/** Runs while nobody else works on the cluster. With an adapter, an interrupted run is finished first. */
 export async function lockedFor<T>(
-  parts: ClusterParts,
+  { vault, name, adapter }: Pick<ClusterParts, 'vault' | 'name'> & { adapter: Adapter | undefined },
   purpose: string,
   context: RunContext,
-  run: (context: RunContext) => Promise<T>,
+  run: (context: RunContext, lock: VaultLock) => Promise<T>,
 ): Promise<T> {
-  const lock = await lockWhereWritable(parts.vault, parts.name, purpose, context.log);
+  const lock = await lockWhereWritable(vault, name, purpose, context.log);
   return holding(lock, context, async (c) => {
-    await finishInterrupted(parts, c);
-    return run(c);
+    if (adapter !== undefined) await finishInterrupted({ adapter, name }, c);
+    return run(c, lock);
   });
 }

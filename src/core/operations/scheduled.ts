@@ -12,8 +12,8 @@ import { nextCheck } from '../schedule/checks';
 import type { CheckRhythm } from '../schedule/checks';
 import { hadItsBackup } from '../schedule/planned';
 import { backUpLocked, blockedBackup, checkRequest, planBackup } from './backup';
-import type { ClusterParts } from './context';
-import { hostedOf } from './context';
+import type { ClusterParts, Side } from './context';
+import { hostedOf, sideOf } from './context';
 import { newestOpens } from './newestOpens';
 import { clearKilled, finishInterrupted } from './resume';
 import type { CheckResult } from './verify';
@@ -57,7 +57,7 @@ export async function scheduledBackup(
     context,
     async (locked) => {
       await clearKilled(parts, context);
-      const backups = await policyBackups(parts, request.mode, locked);
+      const backups = await policyBackups(sideOf(parts, request.mode), locked);
       const now = context.clock.now().getTime();
       const since = Date.parse(run.since);
       const made = begunSince(backups, since, now);
@@ -90,16 +90,13 @@ export async function scheduledBackup(
   );
 }
 
-/** Backups of a cluster as its policy sees them, those of the mode's side: the vault's, or the platform's. */
+/** Backups of a cluster as its policy sees them. */
 export async function policyBackups(
-  parts: ClusterParts,
-  mode: string | undefined,
+  { vault, cluster, platform }: Side,
   context: RunContext,
 ): Promise<PolicyBackup[]> {
-  if (!isHostedMode(parts, checkRequest(parts, { mode }).mode)) {
-    return (await parts.vault.list(parts.name)).map(policyBackup);
-  }
-  const { backups } = await hostedOf(parts).list(context);
+  if (platform === undefined) return (await vault.list(cluster)).map(policyBackup);
+  const { backups } = await hostedOf(platform).list(context);
   return backups.flatMap((backup) => hostedPolicyBackup(backup) ?? []);
 }
 
@@ -135,17 +132,21 @@ async function make(
   { schedule, mode, scope }: ScheduledRun,
   context: RunContext,
 ): Promise<string> {
-  if (!isHostedMode(parts, mode)) {
-    const origin = { kind: 'schedule' as const, schedule };
-    const { manifest } = await backUpLocked(parts, { mode, scope, origin }, context);
-    const { id, file, bytes, incomplete } = manifest;
-    const lacks = incomplete === undefined ? '' : `, INCOMPLETE. ${lacksText(incomplete)}`;
-    context.log.info(`${parts.name}: made ${file} (${bytes} bytes, id ${id})${lacks}`);
-    return id;
+  // A platform stores no origin: there, the label names the schedule.
+  const label = isHostedMode(parts, mode)
+    ? scheduledLabel(schedule, context.clock.now())
+    : undefined;
+  const origin = { kind: 'schedule' as const, schedule };
+  const { backup, hosted } = await backUpLocked(parts, { mode, scope, label, origin }, context);
+  if (hosted !== undefined) {
+    context.log.info(
+      `${parts.name}: made ${label ?? hosted.name} on the platform (id ${hosted.id})`,
+    );
+    return hosted.id;
   }
-  const label = scheduledLabel(schedule, context.clock.now());
-  const { id } = await hostedOf(parts).create(checkRequest(parts, { mode, scope, label }), context);
-  context.log.info(`${parts.name}: made ${label} on the platform (id ${id})`);
+  const { id, file, bytes, incomplete } = backup.manifest;
+  const lacks = incomplete === undefined ? '' : `, INCOMPLETE. ${lacksText(incomplete)}`;
+  context.log.info(`${parts.name}: made ${file} (${bytes} bytes, id ${id})${lacks}`);
   return id;
 }
 

@@ -15,6 +15,7 @@ import type { RestorePlan } from '../../../src/core/plan';
 import type { Log, RunContext } from '../../../src/core/ports';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { waitFor } from '../../../src/sandbox/parts/wait';
+import { stored } from '../../support/made';
 import { ask } from '../../support/swarm/engineApi';
 
 /** What was logged, to be searched for what must not be in it. */
@@ -85,10 +86,8 @@ export class Site {
 
   backUp(engine: Place, scope?: BackupScope): Promise<SourceRef> {
     return this.with(engine, async (parts) => {
-      const { manifest } = await backUp(
-        parts,
-        { mode: 'live', scope, origin: { kind: 'manual' } },
-        this.context({}),
+      const { manifest } = await stored(
+        backUp(parts, { mode: 'live', scope, origin: { kind: 'manual' } }, this.context({})),
       );
       return { kind: 'backup', vault: join(this.folder, 'vault'), id: manifest.id };
     });

@@ -6,15 +6,14 @@ import { openActivityFolder } from '../../../src/app/state/activityFolder';
 import { coreErrors } from '../../../src/core/errors';
 import type { HostedBackup } from '../../../src/core/model';
 import { recorded } from '../../../src/core/operations/activity';
-import { backUp, planBackup, createHosted, fetchHosted } from '../../../src/core/operations/backup';
+import { backUp, planBackup, fetchHosted } from '../../../src/core/operations/backup';
 import type { ClusterParts } from '../../../src/core/operations/context';
-import { hostedOf } from '../../../src/core/operations/context';
-import { planHostedRestore, restoreHosted } from '../../../src/core/operations/hostedRestore';
+import { hostedOf, sideOf } from '../../../src/core/operations/context';
 import { planRestore } from '../../../src/core/operations/planRestore';
-import { planHostedRemove, removeHosted } from '../../../src/core/operations/remove';
+import { remove } from '../../../src/core/operations/remove';
 import { restore } from '../../../src/core/operations/restore';
 import { writeRetention, retentionOf } from '../../../src/core/operations/retention';
-import type { HostedRestorePlan, PlanLine, RestorePlan } from '../../../src/core/plan';
+import type { HostedRestorePlan, PlanLine, RemovePlan, RestorePlan } from '../../../src/core/plan';
 import type {
   HostedAdapter,
   HostedBackups,
@@ -160,8 +159,10 @@ describe('backups that a platform keeps', () => {
   afterEach(() => rm(folder, { recursive: true, force: true }));
 
   const plan = (safetyBackup = true) =>
-    planHostedRestore(parts, { ref, choices: { answers: { a: 'b' } }, safetyBackup }, context);
-  const run = (made: HostedRestorePlan) => restoreHosted(parts, { plan: made }, context);
+    planRestore(ref, parts, { choices: { answers: { a: 'b' } }, safetyBackup }, context);
+  const run = (made: HostedRestorePlan) => restore(ref, parts, { plan: made }, context);
+  const planDeletion = async () => hostedOf(parts, 'planRemove').planRemove(ref, context);
+  const deleteAs = (made: RemovePlan) => remove(sideOf(parts, undefined), made, context);
   const isFree = async () => (await parts.vault.lock('prod', 'test')).release();
   /** Everything that changes something, while somebody else works on the cluster. */
   const refusedWhileLocked = async (attempt: () => Promise<unknown>) => {
@@ -174,12 +175,9 @@ describe('backups that a platform keeps', () => {
 
   describe('made', () => {
     it('in the first mode that stays there, with what was asked for', async () => {
-      const made = await createHosted(
-        parts,
-        { label: 'abc', on: 'main', answers: { a: 'b' } },
-        context,
-      );
-      assert.equal(made.id, 'made');
+      const made = await backUp(parts, { label: 'abc', on: 'main', answers: { a: 'b' } }, context);
+      assert.equal(made.hosted?.id, 'made');
+      assert.deepEqual(await parts.vault.list('prod'), []);
       assert.deepEqual(platform.asked, [
         {
           mode: 'consistent',
@@ -193,27 +191,18 @@ describe('backups that a platform keeps', () => {
       await isFree();
     });
 
-    it('not in a mode that comes into the vault, nor with a label that is none', async () => {
-      await fails(
-        createHosted(parts, { mode: 'export' }, context),
-        'core.unsupported',
-        /stored in the vault/,
-      );
-      await fails(createHosted(parts, { label: 'a b' }, context), 'core.badLabel');
-      await fails(
-        backUp(parts, { mode: 'live', origin: { kind: 'manual' } }, context),
-        'core.unsupported',
-        /is stored on the platform/,
-      );
+    it('not in an unknown mode, nor with a label that is none', async () => {
+      await fails(backUp(parts, { mode: 'other' }, context), 'core.unsupported', /no backup mode/);
+      await fails(backUp(parts, { label: 'a b' }, context), 'core.badLabel');
       assert.deepEqual(platform.calls, []);
     });
 
     it('by nobody while somebody works on the cluster', () =>
-      refusedWhileLocked(() => createHosted(parts, {}, context)));
+      refusedWhileLocked(() => backUp(parts, {}, context)));
 
     it('after what an interrupted run left is finished', async () => {
       platform.left = ['something'];
-      await createHosted(parts, {}, context);
+      await backUp(parts, {}, context);
       assert.deepEqual(platform.calls, ['resume', 'create']);
     });
 
@@ -235,6 +224,13 @@ describe('backups that a platform keeps', () => {
   });
 
   describe('restored', () => {
+    const usual = {
+      scope: undefined,
+      on: undefined,
+      answers: undefined,
+      encryption: { kind: 'none' },
+    };
+
     it('after a backup of the present state, and by what was asked for', async () => {
       platform.lines.safety = { mode: 'live', on: 'main', label: 'before-restore' };
       const made = await plan();
@@ -243,7 +239,7 @@ describe('backups that a platform keeps', () => {
       assert.deepEqual(made.backup, kept);
       const result = await run(made);
       assert.deepEqual(platform.calls, ['planRestore', 'planRestore', 'create', 'restore']);
-      assert.deepEqual(platform.asked[2], platform.lines.safety);
+      assert.deepEqual(platform.asked[2], { ...usual, ...platform.lines.safety });
       const asked = { ref, choices: { answers: { a: 'b' } }, safetyBackup: true };
       assert.deepEqual(platform.asked[3], asked);
       assert.equal(result.safetyBackup, 'made');
@@ -259,7 +255,7 @@ describe('backups that a platform keeps', () => {
 
     it('with a safety backup in the first mode that stays there, where no other is named', async () => {
       await run(await plan());
-      assert.deepEqual(platform.asked[2], { mode: 'consistent' });
+      assert.deepEqual(platform.asked[2], { ...usual, mode: 'consistent' });
     });
 
     it('without one where none is wanted', async () => {
@@ -370,7 +366,7 @@ describe('backups that a platform keeps', () => {
         stop.abort();
         throw coreErrors.cancelled({ message: 'Cancelled.', next: 'It goes on by itself.' });
       };
-      const attempt = restoreHosted(parts, { plan: made }, { ...context, signal: stop.signal });
+      const attempt = restore(ref, parts, { plan: made }, { ...context, signal: stop.signal });
       const error = await fails(attempt, 'core.cancelled');
       assert.match(
         error.next,
@@ -390,7 +386,7 @@ describe('backups that a platform keeps', () => {
           return Promise.resolve({ ...kept, id: 'made' });
         },
       });
-      const attempt = restoreHosted(parts, { plan: made }, { ...context, signal: stop.signal });
+      const attempt = restore(ref, parts, { plan: made }, { ...context, signal: stop.signal });
       await fails(attempt, 'core.cancelled');
       assert.ok(!platform.calls.includes('restore'));
     });
@@ -405,7 +401,7 @@ describe('backups that a platform keeps', () => {
       } as const;
       const told = (made: HostedRestorePlan) =>
         recorded(journal, activity, ['hush'], context, (c) =>
-          restoreHosted(parts, { plan: made }, c),
+          restore(ref, parts, { plan: made }, c),
         );
       await told(await plan());
       const made = await plan();
@@ -422,8 +418,8 @@ describe('backups that a platform keeps', () => {
 
   describe('deleted', () => {
     it('by its id and group, after another look', async () => {
-      const made = await planHostedRemove(parts, ref, context);
-      await removeHosted(parts, { plan: made }, context);
+      const made = await planDeletion();
+      await deleteAs(made);
       assert.deepEqual(platform.calls, ['planRemove', 'planRemove', 'remove']);
       assert.deepEqual(platform.asked[2], ref);
       await isFree();
@@ -431,18 +427,18 @@ describe('backups that a platform keeps', () => {
 
     it('not where there is a warning that nobody has read', async () => {
       platform.removal = [told];
-      const made = await planHostedRemove(parts, ref, context);
+      const made = await planDeletion();
       platform.removal = [warned];
-      await fails(removeHosted(parts, { plan: made }, context), 'core.planChanged');
+      await fails(deleteAs(made), 'core.planChanged');
       assert.ok(!platform.calls.includes('remove'));
       await isFree();
     });
 
     it('not where something blocks', async () => {
       platform.removal = [blocker];
-      const made = await planHostedRemove(parts, ref, context);
+      const made = await planDeletion();
       const error = await fails(
-        removeHosted(parts, { plan: made }, context),
+        deleteAs(made),
         'core.notRemovable',
         /nightly can't be deleted: It is busy/,
       );
@@ -451,8 +447,8 @@ describe('backups that a platform keeps', () => {
     });
 
     it('by nobody while somebody works on the cluster', async () => {
-      const made = await planHostedRemove(parts, ref, context);
-      await refusedWhileLocked(() => removeHosted(parts, { plan: made }, context));
+      const made = await planDeletion();
+      await refusedWhileLocked(() => deleteAs(made));
     });
   });
 
@@ -498,15 +494,15 @@ describe('backups that a platform keeps', () => {
   describe('of a platform that can’t do it', () => {
     it('are refused as unsupported, before anything is changed', async () => {
       const made = await plan();
-      const removal = await planHostedRemove(parts, ref, context);
+      const removal = await planDeletion();
       platform.calls.length = 0;
       platform.missing = ['restore', 'remove'];
       await fails(run(made), 'core.unsupported');
-      await fails(removeHosted(parts, { plan: removal }, context), 'core.unsupported');
+      await fails(deleteAs(removal), 'core.unsupported');
       assert.deepEqual(platform.calls, ['planRestore', 'planRemove']);
       platform.missing = ['planRestore', 'planRemove'];
       await fails(plan(), 'core.unsupported', /Letters/);
-      await fails(planHostedRemove(parts, ref, context), 'core.unsupported');
+      await fails(planDeletion(), 'core.unsupported');
       await fails(
         fetchHosted(parts, { id: 'one', origin: { kind: 'manual' } }, context),
         'core.unsupported',
@@ -521,7 +517,7 @@ describe('backups that a platform keeps', () => {
         Promise.resolve().then(() => hostedOf(parts).list(context)),
         'core.unsupported',
       );
-      await fails(createHosted(parts, {}, context), 'core.unsupported');
+      await fails(backUp(parts, {}, context), 'core.unsupported');
       await fails(
         writeRetention(parts, retentionPlan, context),
         'core.unsupported',

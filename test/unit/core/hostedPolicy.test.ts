@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { dcos } from '../../../src/systems/dcos/definition';
 import { labelProblem } from '../../../src/core/model';
 import type { HostedBackup, HostedState } from '../../../src/core/model';
+import { sideOf } from '../../../src/core/operations/context';
 import type { ClusterParts } from '../../../src/core/operations/context';
-import { planPruneHosted, pruneHosted } from '../../../src/core/operations/prune';
+import { planPrune, prune } from '../../../src/core/operations/prune';
 import { scheduledBackup } from '../../../src/core/operations/scheduled';
 import { scheduledBy, scheduledLabel } from '../../../src/core/policy/hosted';
 import { temporaryVault } from '../vault/fixtures';
@@ -11,6 +12,8 @@ import { coreContext, fails, lettersSystem } from './fakes';
 
 const NOW = new Date('2026-11-22T12:00:00.000Z');
 const POLICY = { schedules: [{ interval: '1d', count: 2 }], manualCount: 0 };
+
+const onPlatform = (parts: ClusterParts) => ({ ...sideOf(parts, undefined), policy: POLICY });
 
 describe('backups that a schedule has made on a platform', () => {
   const listed: HostedBackup[] = [];
@@ -92,12 +95,12 @@ describe('backups that a schedule has made on a platform', () => {
     add(auto(2));
     add(auto(1));
     const stay = ['by-hand', auto(3), auto(2), auto(1)];
-    const plan = await planPruneHosted(parts, POLICY, context);
+    const plan = await planPrune(onPlatform(parts), context);
     assert.deepEqual(
       plan.items.flatMap(({ keep, file }) => (keep ? [] : [file])),
       [auto(4), auto(5)],
     );
-    const { removed } = await pruneHosted(parts, { policy: POLICY, plan }, context);
+    const { removed } = await prune({ ...onPlatform(parts), plan }, context);
     assert.deepEqual(
       removed.map(({ file }) => file),
       [auto(5), auto(4)],
@@ -108,13 +111,13 @@ describe('backups that a schedule has made on a platform', () => {
   it('stay where the newest one failed, and where the platform does not let them go', async () => {
     add(auto(5));
     add(auto(1), 'failed');
-    assert.deepEqual((await pruneHosted(parts, { policy: POLICY }, context)).removed, []);
+    assert.deepEqual((await prune(onPlatform(parts), context)).removed, []);
     listed.length = 0;
     for (const day of [5, 4, 3]) add(auto(day));
     add(auto(1), 'failed');
-    const plan = await planPruneHosted(parts, POLICY, context);
+    const plan = await planPrune(onPlatform(parts), context);
     assert.equal(plan.stopped?.code, 'newestDamaged');
-    assert.deepEqual((await pruneHosted(parts, { policy: POLICY }, context)).removed, []);
+    assert.deepEqual((await prune(onPlatform(parts), context)).removed, []);
     // The platform says no by the time it is asked.
     listed.pop();
     const { adapter, definition } = parts;
@@ -124,14 +127,14 @@ describe('backups that a schedule has made on a platform', () => {
       planRemove: () => Promise.resolve({ backup: listed[0], items }),
     };
     const refusing = { ...parts, adapter: { hosted: () => hosted } as never };
-    await fails(pruneHosted(refusing, { policy: POLICY }, context), 'core.notRemovable', /in use/);
+    await fails(prune(onPlatform(refusing), context), 'core.notRemovable', /in use/);
     // Nor is any judged where the system deletes none, or goes by settings of its own.
     for (const more of [{ hosted: { title: 'There', fetch: false } }, { retention: true }]) {
       const capabilities = { ...definition.capabilities, ...more };
       const other = { ...parts, definition: { ...definition, capabilities } } as ClusterParts;
-      const kept = await planPruneHosted(other, POLICY, context);
+      const kept = await planPrune(onPlatform(other), context);
       assert.ok(kept.items.every(({ keep }) => keep));
-      assert.deepEqual((await pruneHosted(other, { policy: POLICY }, context)).removed, []);
+      assert.deepEqual((await prune(onPlatform(other), context)).removed, []);
     }
     assert.equal(listed.length, 3);
   });

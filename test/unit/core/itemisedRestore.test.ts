@@ -15,6 +15,7 @@ import type { PlannedChange, RestorePlanItem } from '../../../src/core/plan';
 import type { ItemisedAdapter } from '../../../src/core/ports';
 import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { openFolderVault } from '../../../src/vault/folderVault';
+import { stored } from '../../support/made';
 import { coreContext, fails, letters, lettersSystem } from './fakes';
 
 const context = coreContext();
@@ -267,7 +268,7 @@ describe('a restore object by object', () => {
 
   it('refuses parts and objects that a backup does not have, and a backup of nothing', async () => {
     const ask = (scope: BackupScope) =>
-      backUp(parts, { scope, origin: { kind: 'manual' } }, context);
+      stored(backUp(parts, { scope, origin: { kind: 'manual' } }, context));
     await fails(ask({ parts: ['consonants'] }), 'core.unsupported', /part "consonants"/);
     await fails(ask({ only: [{ kind: 'word', name: 'a' }] }), 'core.unsupported', /type "word"/);
     await fails(ask({ parts: [] }), 'core.unsupported', /Nothing was selected/);

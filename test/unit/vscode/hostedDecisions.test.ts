@@ -3,7 +3,7 @@ import { systemById } from '../../../src/systems/registry';
 import type { PolicyConfig } from '../../../src/core/config/policy';
 import type { HostedBackup, HostedState } from '../../../src/core/model';
 import type { ClusterParts } from '../../../src/core/operations/context';
-import { planPruneHosted } from '../../../src/core/operations/prune';
+import { planPrune } from '../../../src/core/operations/prune';
 import { scheduledLabel } from '../../../src/core/policy/hosted';
 import { HostedDecisions } from '../../../src/vscode/prunes';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
@@ -65,7 +65,10 @@ describe('What a policy says of backups on a platform', () => {
       const hosted = () => ({ list: () => Promise.resolve({ backups: listing, warnings: [] }) });
       const parts = { name: 'prod', definition, adapter: { hosted } } as unknown as ClusterParts;
       const context = { ...coreContext(), clock: { now: () => NOW } };
-      const { items } = await planPruneHosted(parts, policy, context);
+      const { items } = await planPrune(
+        { vault: parts.vault, cluster: parts.name, platform: parts, policy },
+        context,
+      );
       assert.deepEqual(
         listing.map(({ id }) => {
           const { keep, why } =
