@@ -6,6 +6,7 @@ import { compare } from '../core/contents/compare';
 import { liveContents } from '../core/contents/liveContents';
 import { openReader } from '../core/contents/openReader';
 import { isRemote } from '../core/copyAddress';
+import { defined } from '../core/defined';
 import {
   coreErrors,
   fromErrorInfo,
@@ -172,10 +173,8 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
         try {
           const all = await run(stored, source, decryption, definition, placeOf(config), c);
           const { notes, restored } = all;
-          const message = notes.join(' ');
-          const seconds = took();
-          const more = message === '' ? {} : { message };
-          return { ...found, result: 'ok', seconds, restored, ...more };
+          const message = notes.join(' ') || undefined;
+          return { ...found, result: 'ok', seconds: took(), restored, ...defined({ message }) };
         } catch (error) {
           throwIfCancelled(c.signal);
           if (!isFinding(error)) throw error;

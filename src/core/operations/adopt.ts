@@ -70,7 +70,7 @@ export async function adoptFile(
       bytes: stored.bytes,
       sha256: { stored: stored.sha256, content: stored.sha256 },
       encryption: { kind: 'none' as const },
-      ...(result.error === undefined ? { snapshot: identity, counts } : {}),
+      ...(result.error === undefined && { snapshot: identity, counts }),
       verification: result.verification,
     };
     return await vault.adopt(path, manifest, former?.id);

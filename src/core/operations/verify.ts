@@ -45,9 +45,10 @@ export async function verifyBackup(
       ...manifest,
       verification: result.verification,
       // An adopted encrypted file tells what is in it only once it has been opened.
-      ...(result.error === undefined
-        ? { snapshot: result.report.identity, counts: result.report.counts }
-        : {}),
+      ...(result.error === undefined && {
+        snapshot: result.report.identity,
+        counts: result.report.counts,
+      }),
     }));
   } catch (error) {
     if (!isUnwritable(error)) throw error;
