@@ -71,6 +71,8 @@ export interface FactOptions {
   /** A time is in ISO 8601. Each renderer has its own format for it. */
   as?: 'code' | 'bytes' | 'time';
   detail?: string | undefined;
+  /** A page shows its icon before the value. */
+  tone?: Tone | undefined;
   /** Adds the fact to the row of a tree or a pick, in these words; `true` uses its value. */
   row?: string | boolean | undefined;
 }

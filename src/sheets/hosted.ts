@@ -146,6 +146,8 @@ export interface ListingState {
   gone?: boolean;
   asking?: boolean;
   error?: ErrorInfo | undefined;
+  /** The sheet is shown on a page that keeps asking the platform. */
+  updates?: boolean;
 }
 
 function outdatedNotice({ gone, asking, error }: ListingState): Notice | undefined {
@@ -166,18 +168,20 @@ export function hostedSheet(subject: HostedSubject & ListingState, now: Date): S
   const where = platform?.title.toLowerCase() ?? '';
   const restorable = !gone && restore === true;
   const partFact = (part: HostedPart): Fact => {
-    const { text, reason } = hostedState(part);
-    return [part.name, text, { detail: reason }];
+    const { text, reason, tone } = hostedState(part);
+    return [part.name, text, { detail: reason, tone }];
   };
   const restoreNotices = restores.map((one, at): Notice => {
     const { tone, icon, text, reason } = hostedState(one, 'done');
     const facts: Fact[] = [['Time', one.at, { as: 'time' }], ...one.parts.map(partFact)];
     return { tone, icon, title: `Restore ${restores.length - at}: ${text}`, text: reason, facts };
   });
+  const verdict = outdatedNotice(subject) ?? verdictOf(subject);
+  const isUpdating = subject.updates === true && verdict.tone === 'info';
   return {
     title: hostedLabel(subject),
     subtitle: `${entry.definition.title}, cluster ${entry.config.name} · ${where}`,
-    verdict: outdatedNotice(subject) ?? verdictOf(subject),
+    verdict: isUpdating ? { ...verdict, next: 'This page updates automatically.' } : verdict,
     facts: [['Covers', platform?.covers], ...hostedFacts(hosted, platform ?? {}, now)],
     sections: [
       { id: 'parts', title: 'Components', facts: parts.map(partFact) },

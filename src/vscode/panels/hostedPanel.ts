@@ -47,7 +47,7 @@ export function showHosted(services: Services, entry: ClusterEntry, hosted: Host
     title,
     about: title,
     shown: { entry, hosted },
-    sheet: (shown) => hostedSheet(shown, new Date()),
+    sheet: (shown) => hostedSheet({ ...shown, updates: true }, new Date()),
     once: [],
     receive(request) {
       const { type } = request as SheetRequest;

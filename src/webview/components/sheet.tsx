@@ -170,12 +170,13 @@ export function Actions({ actions, label }: { actions: List<Action>; label: stri
 export function Facts({ facts }: { facts: List<Fact> }) {
   return (
     <dl class="facts">
-      {knownFacts(facts).map(([name, value, { as, detail }]) => {
+      {knownFacts(facts).map(([name, value, { as, detail, tone }]) => {
         const [first, ...others] = valueLines(value, as);
         return (
           <div class="fact">
             <dt>{name}</dt>
             <dd>
+              {tone && <Icon name={TONE_ICONS[tone]} class={`inline ${tone}`} />}
               {first}
               {listed([...others, detail]).map((line) => (
                 <span class="second">{line}</span>

@@ -42,7 +42,7 @@ describe('The page of a backup on a platform, in a browser', function () {
 
   beforeEach(async () => (page = await ScreenPage.open('sheet', { width: 400 })));
   afterEach(() => page.close());
-  const show = (more: { hosted?: HostedBackup; gone?: boolean } = {}) =>
+  const show = (more: { hosted?: HostedBackup; gone?: boolean; updates?: boolean } = {}) =>
     page.reply({ shown: hostedSheet({ entry, hosted: backup, ...more }, new Date()) });
 
   it('shows all that is known, its components and restores in words, in 400 pixels', async () => {
@@ -67,6 +67,12 @@ describe('The page of a backup on a platform, in a browser', function () {
     assert.ok(wide <= 400, `${wide} pixels wide`);
     assert.match(await page.page.getByRole('status').innerText(), /This backup failed\. no leader/);
     assert.deepEqual(page.complaints, []);
+  });
+
+  it('marks the state of each component, and says that a running backup is followed', async () => {
+    await show({ hosted: { ...backup, state: 'inProgress' }, updates: true });
+    assert.equal(await page.page.locator('.fact .codicon-error').count(), 1);
+    assert.match(await page.page.locator('main').innerText(), /This page updates automatically/);
   });
 
   it('offers what can be done, and no more', async () => {

@@ -36,7 +36,7 @@ export function engineFacts(situation: Situation): [string, string][] {
   );
   for (const [id, address] of heardOf) {
     if (known.has(id)) continue;
-    facts.push([address, 'manager, heard of; no engine of this entry is known to be it']);
+    facts.push([address, 'manager, reported by another node, not matched to a configured engine']);
   }
   return facts;
 }
