@@ -58,7 +58,7 @@ export async function loadConfiguration(
   if (parsed === undefined) {
     throw cliErrors.noConfiguration({
       message: `There is no configuration file ${file}.`,
-      ...(hint === '' ? {} : { next: hint }),
+      ...(hint !== '' && { next: hint }),
     });
   }
   const ofFile = parsed.problems.find((p) => p.cluster === undefined);

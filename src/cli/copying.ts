@@ -81,7 +81,7 @@ async function copyOne(
       {
         ...{ vault, cluster: name, targets: [target] },
         // To a location that was given by hand, backups are copied once: no policy deletes them there.
-        ...(targets === policy?.copies ? { policy } : {}),
+        ...(targets === policy?.copies && { policy }),
       },
       context,
     );

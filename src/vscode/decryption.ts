@@ -72,7 +72,7 @@ export async function askDecryption(
     password: true,
   });
   if (keyPassphrase === undefined) return undefined;
-  return { privateKeys: [privateKey], ...(keyPassphrase === '' ? {} : { keyPassphrase }) };
+  return { privateKeys: [privateKey], ...(keyPassphrase !== '' && { keyPassphrase }) };
 }
 
 /**

@@ -173,7 +173,7 @@ export function health(state: ReportedState, now: Date): Health {
     body: {
       status,
       clusters: states,
-      ...(problems.length === 0 ? {} : { problems }),
+      ...(problems.length > 0 && { problems }),
       ...(readiness && { readiness }),
     },
   };

@@ -67,7 +67,7 @@ export function compareCommand(program: Command, withCli: WithCli): void {
           live === undefined
             ? `${id} is not in "${options.to}" now.`
             : `${id} differs between ${source.name} and "${options.to}".`,
-        ...(live === undefined ? { next: 'The lines above show the object in the backup.' } : {}),
+        ...(live === undefined && { next: 'The lines above show the object in the backup.' }),
       });
     }),
   );

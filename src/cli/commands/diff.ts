@@ -62,7 +62,7 @@ export function diffCommand(program: Command, withCli: WithCli): void {
         same: differences.length === 0,
         counts,
         differences,
-        ...(notCompared === 0 ? {} : { notCompared }),
+        ...(notCompared !== 0 && { notCompared }),
       });
       if (notCompared > 0) {
         const what = counted(notCompared, 'object');

@@ -41,7 +41,7 @@ export function findCommand(program: Command, withCli: WithCli): void {
         ? await operations.contentsFindInFiles(all, cli.context)
         : { found: [], left: { binary: 0, large: 0 } };
       const found = [...kept, ...inFiles].sort((a, b) => comparePaths(a.path, b.path));
-      cli.out.document({ source: sourceDocument(source), found, ...(there.files ? { left } : {}) });
+      cli.out.document({ source: sourceDocument(source), found, ...(there.files && { left }) });
       cli.out.text(found.map(({ path }) => `${path}\n`).join(''));
       if (found.length === 0) cli.out.note(`No matches in ${source.name}.`);
       const leftText = filesLeftText(left);

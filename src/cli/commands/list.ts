@@ -100,7 +100,7 @@ export function listCommand(program: Command, withCli: WithCli): void {
           const hosted = (await platforms).map(hostedDocument);
           out.document({
             backups,
-            ...(hosted.length === 0 ? {} : { hosted }),
+            ...(hosted.length > 0 && { hosted }),
             ...unreadableDocument(problems),
           });
         } else if (out.options.quiet) {
@@ -161,5 +161,5 @@ function tellHosted(cli: Cli, { config, system, backups = [], warnings = [], err
 
 function hostedDocument({ config, backups = [], warnings = [], error }: HostedList) {
   const { detail: _, ...told } = error ?? { detail: undefined };
-  return { cluster: config.name, backups, warnings, ...('code' in told ? { error: told } : {}) };
+  return { cluster: config.name, backups, warnings, ...('code' in told && { error: told }) };
 }

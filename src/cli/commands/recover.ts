@@ -69,7 +69,7 @@ function stepNamed({ steps }: Recovery, id: string): RecoveryStep {
   if (!automatic) {
     throw coreErrors.unsupported({
       message: `"${title}" can only be done by hand.`,
-      ...(commands.length === 0 ? {} : { next: `Run: ${commands.join('; ')}` }),
+      ...(commands.length > 0 && { next: `Run: ${commands.join('; ')}` }),
     });
   }
   if (state === 'blocked' || state === 'waiting') {

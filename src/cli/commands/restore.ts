@@ -109,7 +109,7 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
         source: source.ref,
         cluster: await resolved(cli, config),
         decryption,
-        ...(Object.keys(payloads).length === 0 ? {} : { payloads }),
+        ...(Object.keys(payloads).length > 0 && { payloads }),
         document: { source: sourceDocument(source) },
         checkToken,
       };

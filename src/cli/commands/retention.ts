@@ -166,7 +166,7 @@ export function previewRetentionCommand(retention: Command, withCli: WithCli): v
         cluster: name,
         kind: kind.id,
         policy,
-        previews: previews.map(({ group, at }) => ({ ...(group === '' ? {} : { group }), at })),
+        previews: previews.map(({ group, at }) => ({ ...(group !== '' && { group }), at })),
       });
       out.text(`${kind.title}: ${policyText(policy)}\n`);
       if (kind.existing === undefined) {

@@ -62,7 +62,7 @@ export function verifyCommand(program: Command, withCli: WithCli): void {
         encryption,
         storedBytes,
         // Of a damaged file only a part was read, and the hash is of that part.
-        ...(error === undefined ? { storedSha256 } : {}),
+        ...(error === undefined && { storedSha256 }),
         report,
       });
       const sheet = verifiedSheet(source.name, result, source.backup?.backup.manifest.incomplete);

@@ -59,7 +59,7 @@ export function sharedProgress(count: number, progress: Progress): () => Progres
     return (update) => {
       latest[at] = update;
       const bytes = { done: sum('done'), total: sum('total'), unit: 'bytes' } as const;
-      progress({ phase: `Copying to ${count} locations`, ...(bytes.total > 0 ? bytes : {}) });
+      progress({ phase: `Copying to ${count} locations`, ...(bytes.total > 0 && bytes) });
     };
   };
 }

@@ -62,7 +62,7 @@ export async function encryptAgain(
       ...kept,
       id,
       sha256: { content: sum },
-      encryption: { kind: encryption.kind, ...(keyIds.length > 0 ? { keyIds } : {}) },
+      encryption: { kind: encryption.kind, ...(keyIds.length > 0 && { keyIds }) },
     });
   } catch (error) {
     await writer.abort();

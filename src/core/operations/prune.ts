@@ -134,7 +134,7 @@ async function judgeInVault(
   const byId = new Map(decisions.map((decision) => [decision.id, decision]));
   const items = backups.map(({ manifest: { id, file, created, bytes, label } }): PruneItem => {
     const { keep = true, holds = [], why = '' } = byId.get(id) ?? {};
-    return { id, file, created, bytes, ...(label ? { label } : {}), keep, holds, why };
+    return { id, file, created, bytes, ...(label && { label }), keep, holds, why };
   });
   const good = judged.find(
     (one) => one.created <= now.getTime() && isVerified(one) && isWhole(one),

@@ -45,6 +45,6 @@ export function rehearsalState(
     newest,
     isDue: isNone || since + whole * DUE_FROM <= time,
     isOverdue: since + whole < time,
-    ...(isNone ? {} : { last }),
+    ...(!isNone && { last }),
   };
 }

@@ -178,7 +178,7 @@ function checkLines(
       code: 'checkOverdue',
       text: `${overdue.length === 1 ? '1 backup was' : `${overdue.length} backups were`} not verified in time. The policy requires it ${rhythmText(verify.every)}.`,
       next: 'Make sure that an agent is running, or verify the backups now.',
-      ...(overdue.length === 1 ? { id: first.id } : {}),
+      ...(overdue.length === 1 && { id: first.id }),
     });
   }
   return lines;

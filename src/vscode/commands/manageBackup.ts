@@ -68,7 +68,7 @@ export async function labelBackup(services: Services, argument?: ClusterArgument
   const vault = await services.store.vaultOf(entry);
   await vault.update(backup.manifest.id, ({ label: _old, ...manifest }) => ({
     ...manifest,
-    ...(label === '' ? {} : { label }),
+    ...(label !== '' && { label }),
   }));
   await services.store.refreshBackups();
 }
@@ -178,7 +178,7 @@ export async function fetchHosted(services: Services, argument?: BackupArgument)
     // The cluster's own passphrase is tried first.
     runOperation(services, title, 'fetchHosted', {
       ...common,
-      ...(Object.keys(decryption).length === 0 ? {} : { decryption }),
+      ...(Object.keys(decryption).length > 0 && { decryption }),
     }),
   );
   if (backup === undefined) return;
