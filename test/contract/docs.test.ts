@@ -90,7 +90,7 @@ describe('the documentation', () => {
   });
 
   it('has every field of the manifest, and none too many', () => {
-    const section = read('docs/vault.md')
+    const section = read('docs/reference/manifest.md')
       .split(/^## /m)
       .find((s) => s.startsWith('The manifest'));
     const documented = matches(section ?? '', /^\| `(\w+)` /gm);

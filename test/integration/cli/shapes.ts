@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { manifestSchema, verificationSchema } from '../../../src/core/manifest';
 
-// What docs/json.md promises to scripts, written down once more, by hand: a field that goes missing or
+// What docs/reference/json.md promises to scripts, written down once more, by hand: a field that goes missing or
 // changes its kind fails here.
 
 const backup = z.strictObject({

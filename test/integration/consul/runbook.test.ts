@@ -71,7 +71,7 @@ describe('Consul: the page’s commands, done by hand', function () {
       join(home, 'gpg.conf'),
       `batch\npinentry-mode loopback\npassphrase-file ${join(home, 'passphrase')}\n`,
     );
-    const blocks = await commandsOf('Restoring without us');
+    const blocks = await commandsOf('Restoring without Cluster Backup');
     const last = blocks.pop() ?? '';
     const script = filled([...blocks, 'stat -c "mode %a %n" . *\n', last].join(''), {
       '/backups/prod': vault,

@@ -160,7 +160,7 @@ line'`,
     await writeFile(join(home, 'pw'), 'pw');
     const conf = `batch\npinentry-mode loopback\npassphrase-file ${join(home, 'pw')}\n`;
     await writeFile(join(home, 'gpg.conf'), conf);
-    const page = await readFile(join(repositoryRoot, 'docs/swarm-archive.md'), 'utf8');
+    const page = await readFile(join(repositoryRoot, 'docs/reference/swarm-format.md'), 'utf8');
     const commands = [...page.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, text = '']) => text);
     assert.ok(commands.length >= 5);
     const out = await shell(

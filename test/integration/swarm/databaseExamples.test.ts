@@ -63,9 +63,9 @@ describe('The examples of databases in the documentation', function () {
     const password = join(folder.path, 'password');
     await writeFile(password, 'a-password');
     await engine.docker('secret', 'create', 'db_password', password);
-    const page = await readFile(join(repositoryRoot, 'docs', 'databases.md'), 'utf8');
+    const page = await readFile(join(repositoryRoot, 'docs', 'swarm.md'), 'utf8');
     for (const [title, { service }] of Object.entries(EXAMPLES)) {
-      const section = page.split('\n## ').find((text) => text.startsWith(`${title}\n`)) ?? '';
+      const section = page.split('\n### ').find((text) => text.startsWith(`${title}\n`)) ?? '';
       const [, example = ''] = /```yaml\n([^]*?)```/.exec(section) ?? [];
       const file = join(folder.path, `${title}.yaml`);
       await writeFile(file, example);

@@ -219,7 +219,10 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
       (await encrypt({ message, passwords: ['for-tests'], format: 'binary' })) as Uint8Array,
     );
     // The state that is backed up below comes out of the encrypted file.
-    await follow(`rm -r ${swarmFolder}/*\n${await commandsBehind('An encrypted one')}`, file);
+    await follow(
+      `rm -r ${swarmFolder}/*\n${await commandsBehind('To decrypt an encrypted backup')}`,
+      file,
+    );
     const adapter = station.adapter({ host: engine.host, swarmFolder });
     const whole = { parts: ['definitions', 'volumes', 'raft'] };
     const error = await refused(

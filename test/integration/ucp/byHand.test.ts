@@ -34,7 +34,9 @@ describe('A restore of UCP by hand, as docs/ucp.md has it', function () {
 
   it('takes the product away, and brings all of it back; also by docs/disaster-recovery.md', async () => {
     const page = await readFile(join(repositoryRoot, 'docs', 'ucp.md'), 'utf8');
-    const section = page.split(/^### /m).find((text) => text.startsWith('Without us\n')) ?? '';
+    const section =
+      page.split(/^### /m).find((text) => text.startsWith('Restoring without Cluster Backup\n')) ??
+      '';
     const blocks = [...section.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, block = '']) => block);
     assert.equal(blocks.length, 2);
     const [restore = '', uninstall = ''] = blocks;

@@ -15,7 +15,7 @@ export function commandsPage(): string {
   const names = program.commands.map((one) => one.name()).filter((name) => name !== 'complete');
   return `# Commands
 
-What \`cluster-backup COMMAND --help\` prints, on one page. What one does with them: [the command line](../cli.md).
+What \`cluster-backup COMMAND --help\` prints, on one page. For examples, see [the command line](../cli.md).
 
 ${contents(names)}
 

@@ -43,7 +43,7 @@ export function configurationPage(): string {
   const ids = systems.map(({ properties }) => `\`"${properties?.['system']?.const ?? ''}"\``);
   return `# Fields of the configuration
 
-Every field of \`cluster-backup.jsonc\`. Where the file lies, an example, secrets: [configuration](../configuration.md).
+Every field of \`cluster-backup.jsonc\`. For its location, an example and secrets, see [configuration](../configuration.md).
 \`a.b\` is the field \`b\` in the object \`a\`; \`a[].b\` is that of each object in the list \`a\`. A secret is a reference:
 \`{"env": "NAME"}\` or \`{"secret": "name"}\`.
 

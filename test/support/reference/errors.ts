@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { exitCode } from '../../../src/core/errors';
 import type { ErrorTable } from '../../../src/core/errors';
 import { repositoryRoot } from '../../../src/sandbox/parts/folders';
+import { BLOCKERS } from './blockers';
 import { contents, prose } from './markdown';
 
 interface ErrorCode {
@@ -37,12 +38,14 @@ export async function errorsPage(): Promise<string> {
   });
   return `# Error codes
 
-What each code means and what to do. The number is the exit code of the command line. At night, begin with
-[what to do when something fails](../errors.md).
+What each code means and what to do. The number is the exit code of the command line. To start from a symptom, see
+[what to do when something fails](../errors.md). The blockers of restore plans for [a swarm](#blockers-of-a-swarm) and for
+[containers](#blockers-of-containers) are at the end.
 
 ${contents(areas.map(({ name }) => name))}
 
-${sections.join('\n')}`;
+${sections.join('\n')}
+${BLOCKERS}`;
 }
 
 async function readAreas(): Promise<Area[]> {

@@ -1,0 +1,35 @@
+/** The blockers of restore plans for Docker. They are in no error table, so this text is kept up to date by hand. */
+export const BLOCKERS = `## Blockers of a swarm
+
+A blocker stops a [restore](../swarm.md#restore) before it changes anything. Some can be accepted with \`--accept CODE\`.
+
+| Code | Problem | With \`--accept\` |
+| --- | --- | --- |
+| \`payloadMissing\`, \`payloadUnusable\` | A secret needs a value: not empty, up to 511,999 bytes | |
+| \`imageMissing\` | No engine has the image, and its registry does not provide it | The service is created, and its tasks wait |
+| \`nodeLabelGone\` | No node meets a constraint | The service is created, and its tasks wait |
+| \`nodeMissing\` | The node or its engine is gone: \`--answer node:OLD=NEW\` | |
+| \`volumeInUse\` | A container that belongs to no service uses the volume | Files are added, and other files are kept |
+| \`volumeMissing\` | A service mounts a volume that is not restored | It is created empty |
+| \`volumeSplit\` | A task may not find its volume, because the name or the node differs | The service mounts the new name everywhere |
+| \`mountedElsewhere\` | The data is on a device, or a driver stores it | That data is overwritten |
+| \`subnetTaken\` | Another network has the addresses | The network gets other addresses |
+| \`inUse\`, \`portTaken\`, \`nameTaken\` | The network, the port or the name is already in use | |
+| \`modeDiffers\` | The service mode differs (replicated, global or job) | |
+| \`dependencyMissing\` | A network, secret, config or service is missing and not restored | |
+| \`otherKind\` | A file is where the backup has a folder, or the reverse: \`--conflict replace\` | |
+| \`noContent\`, \`unsafeContent\` | The volume's content is not in the backup, or contains entries that no engine writes | |
+| \`notInSwarm\` | The engine is in no swarm: \`--init-swarm ADDRESS\` | |
+
+## Blockers of containers
+
+These apply to [Docker without a swarm](../swarm.md#docker-without-a-swarm).
+
+| Code | Problem | With \`--accept\` |
+| --- | --- | --- |
+| \`imageMissing\` | No engine has the image, and no registry provides it | |
+| \`portTaken\` | Another running container publishes the port | |
+| \`pathMissing\` | A mounted folder or file does not exist | The engine creates empty folders |
+| \`subnetTaken\` | Another network has the addresses | The network gets other addresses |
+| \`dependencyMissing\` | A network or container is missing and is not restored | |
+`;
