@@ -30,11 +30,11 @@ import { editorUi } from './vscode/ui';
 import { userFolders } from './app/userFolders';
 import { OperationsClient } from './app/workers/operationsClient';
 
-/** Puts the extension together; waits for no network and no disk. */
+/** Creates and connects the extension's services, without waiting for the network or the disk. */
 export function activate(context: vscode.ExtensionContext): Services | undefined {
   const log = vscode.window.createOutputChannel('Cluster Backup', { log: true });
   const { activities, state } = userFolders(process.env);
-  /** The folder of this window that has clusters of its own. */
+  /** Returns the workspace folder whose configuration defines clusters. */
   const from = (): string | undefined =>
     vscode.workspace.workspaceFolders
       ?.map(({ uri }) => uri.fsPath)
@@ -44,7 +44,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     context.asAbsolutePath('dist/workers'),
     {
       ...{ activities, state, by: activityOwner('editor'), env: { ...process.env } },
-      // Read anew for each process.
+      // A getter, so that each new process gets the current value.
       get from() {
         return from();
       },
@@ -88,7 +88,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     statusBar: new StatusBar({ store, standings }),
     ui: editorUi,
   };
-  // The same object: what is put into it later, all see.
+  // Keeps the same object, so that everything sees a service that is replaced later.
   const services: Services = Object.assign(all, { schedules: new Schedules(all) });
   context.subscriptions.push(
     log,
@@ -120,11 +120,11 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   setContext(store);
   void store.reload();
   void runs.refresh();
-  // Handed to tests of this extension only; nothing else gets at secrets or clusters.
+  // Returned only to this extension's tests, so that other extensions can't reach secrets or clusters.
   return context.extensionMode === vscode.ExtensionMode.Test ? services : undefined;
 }
 
-/** What was told last. */
+/** The last value that was set for each context key. */
 const told = new Map<string, string>();
 
 function setContext({ state, entries }: ClusterStore): void {

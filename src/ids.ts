@@ -1,4 +1,4 @@
-/** Every id of the extension in one place; a test compares it with package.json. */
+/** All IDs of the extension. A test compares them with package.json. */
 
 export const commands = {
   addCluster: 'clusterBackup.cluster.add',
@@ -43,7 +43,7 @@ export const commands = {
   showLog: 'clusterBackup.log.show',
 } as const;
 
-/** Names that go on working, and what they mean now; no menu shows them. */
+/** Old command IDs that keep working, and the commands that they now run. No menu shows them. */
 export const aliases = {
   'clusterBackup.hosted.open': commands.openBackup,
   'clusterBackup.hosted.restore': commands.restoreBackup,
@@ -68,6 +68,6 @@ export const settings = {
 export const contextKeys = {
   /** `loading`, `empty`, `untrusted` or `ready`. */
   state: 'clusterBackup:state',
-  /** What the configured clusters can do, as `abilitiesOf` names it. */
+  /** What the configured clusters support, as returned by `paletteCapabilitiesOf`. */
   can: 'clusterBackup:can',
 } as const;

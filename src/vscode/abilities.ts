@@ -8,7 +8,10 @@ type Told = Pick<ClusterEntry, 'config' | 'definition' | 'backups'>;
 const isSecret = (value: unknown) =>
   typeof value === 'object' && value !== null && 'secret' in value;
 
-/** Words that conditions of the palette look for in `contextKeys.can`; none is a part of another one. */
+/**
+ * Keywords that the command palette's `when` clauses look for in `contextKeys.can`. No keyword may be a substring of
+ * another.
+ */
 export const ABILITIES = {
   cluster: () => true,
   secret: ({ config: { connection, encryption }, definition }) =>
@@ -35,7 +38,7 @@ export const ABILITIES = {
   fetch: ({ definition }) => definition.capabilities.hosted?.fetch === true,
 } satisfies Record<string, (entry: Told) => boolean>;
 
-/** What the configured clusters can do: the palette offers that and no more. */
+/** Returns the keywords of all that the configured clusters support, so that the palette offers only those commands. */
 export function abilitiesOf(entries: readonly Told[]): string {
   return Object.entries(ABILITIES)
     .filter(([, can]) => entries.some(can))

@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import type { ActivityStore } from '../core/operations/activity';
 
-/** Logs of activities as documents; the query is the activity's id. */
+/** The URI scheme of activity logs. The query is the activity's ID. */
 export const ACTIVITY_LOG_SCHEME = 'cluster-backup-log';
 
 /** Serves the log of an activity as a read-only document. */

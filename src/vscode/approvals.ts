@@ -6,21 +6,23 @@ import { systemById } from '../systems/registry';
 import { editorErrors } from './editorErrors';
 import type { Services } from './services';
 
-/** What of a backup a person has to allow: whoever can edit the configuration could ask for it. */
+/**
+ * The parts of a backup that the user must approve, because anyone who can edit the configuration could request them.
+ */
 interface Sensitive {
-  /** A line each, for people. */
+  /** One line of text for each request. */
   lines: string[];
-  /** Changes whenever one of them changes, or who can open the backups. */
+  /** Changes when a request changes, or the encryption does. */
   fingerprint: string;
 }
 
 type Approving = Pick<Services, 'context' | 'ui'>;
 
 /**
- * Asks a person to allow a backup to read secrets or to run commands in containers. What was allowed once is not asked
- * again until it changes.
+ * Asks the user to allow a backup to read secrets or to run commands in containers. An approval lasts until the request
+ * changes.
  *
- * @returns false where the person does not allow it
+ * @returns false if the user declines
  */
 export async function approve(
   services: Approving,
@@ -39,7 +41,11 @@ export async function approve(
   return allowed;
 }
 
-/** For schedules, which ask nobody. @throws `editor.notAllowed` where a person has not allowed it yet */
+/**
+ * Checks the approval of a scheduled backup, which can't prompt.
+ *
+ * @throws `editor.notAllowed` if the user has not approved it yet
+ */
 export async function refuseUnapproved(
   services: Approving,
   cluster: ResolvedCluster,
@@ -85,19 +91,19 @@ function secretParts(definition: SystemDefinition | undefined, scope: BackupScop
 function whoOpens({ encryption }: ResolvedCluster): string {
   if (encryption.kind === 'none') return 'Anyone who can read the backup can open it.';
   if (encryption.kind === 'passphrase') return 'Anyone who has the passphrase can open the backup.';
-  // A file at the same path may contain another key by now.
+  // Includes the checksum, because the file at the same path may contain another key by now.
   const keys = encryption.publicKeys.map((key) =>
     typeof key === 'string' ? `a key (${sumOf(key)})` : `${key.path} (${sumOf(key.bytes)})`,
   );
   return `The owners of these keys can open the backup: ${keys.join(', ')}.`;
 }
 
-/** `SHA-256 7692c3ad3540bb80…`, as `sha256sum` begins. */
+/** Returns `SHA-256 7692c3ad3540bb80…`: the start of what `sha256sum` prints. */
 function sumOf(key: string | Uint8Array): string {
   return `SHA-256 ${createHash('sha256').update(key).digest('hex').slice(0, 16)}…`;
 }
 
-/** In the editor's secret storage: a configuration can't write there. */
+/** Approvals are kept in VS Code's secret storage, because a configuration file can't write there. */
 function keyOf({ connected, vault }: ResolvedCluster): string {
   return `allowed:${createHash('sha256')
     .update(JSON.stringify([connected.name, vault]))

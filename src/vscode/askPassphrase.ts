@@ -4,7 +4,7 @@ import type { SecretNeed } from '../core/config/secrets';
 import type { DecryptionSecrets } from '../core/ports';
 import type { Ui } from './ui';
 
-/** Tries a passphrase on the newest encrypted backup of a cluster; undefined where there is none. */
+/** Tries a passphrase on a cluster's newest encrypted backup. Returns undefined if there is none. */
 export type TryPassphrase = (
   of: NonNullable<SecretNeed['opens']>,
   decryption: DecryptionSecrets,
@@ -13,15 +13,15 @@ export type TryPassphrase = (
 const TITLE = 'Cluster Backup: Passphrase';
 const IS_NEW = 'Use as New Passphrase';
 const OTHER = Symbol('another one than before');
-/** Stands where it is typed again: nobody who types looks at the corner with the notifications. */
+/** Shown in the input box, because a user who is typing does not see notifications. */
 const UNLIKE = 'The passphrases did not match. Try again. ';
 
 /**
- * Asks for a passphrase with which backups are encrypted. It has to open the newest one, or is typed twice: what was
- * mistyped would be known to nobody.
+ * Asks for the passphrase that encrypts backups. It must open the newest backup or be typed twice, because a typo would
+ * make backups unreadable.
  *
- * @param first what was typed already
- * @returns undefined when the person gives up
+ * @param first a passphrase that was already typed
+ * @returns undefined if the user cancels
  */
 export async function askPassphrase(
   ui: Ui,

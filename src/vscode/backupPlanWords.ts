@@ -3,10 +3,10 @@ import type { Decision } from './ui';
 import { noticeText } from '../core/sheet';
 import { planNotice, planNotices } from '../sheets/planLines';
 
-/** The button that goes on with the backup alone. */
+/** The button that starts the backup without its companion. */
 export const BACK_UP = 'Back Up';
 
-/** Lines that stop a backup, as one message; undefined where none does. */
+/** Joins the blockers of a backup into one message. Returns undefined if there are none. */
 export function blockedText(cluster: string, items: readonly PlanLine[]): string | undefined {
   const blockers = items.filter(({ severity }) => severity === 'blocker');
   if (blockers.length === 0) return undefined;
@@ -14,9 +14,9 @@ export function blockedText(cluster: string, items: readonly PlanLine[]): string
 }
 
 /**
- * The question before a backup that warns of something.
+ * Builds the dialog for a backup plan with warnings.
  *
- * @param companion the button that backs up another system beside it
+ * @param companion the label of the button that also backs up the companion cluster
  */
 export function backupDecision(
   title: string,
@@ -37,13 +37,13 @@ export function warns(items: readonly PlanLine[]): boolean {
   return items.some(({ severity }) => severity === 'warning');
 }
 
-/** What is said while nothing has come yet. */
+/** Returns the progress text to show until the first data arrives. */
 export function openingText(items: readonly PlanLine[]): string | undefined {
   const titles = items.map(({ title }) => noticeText({ tone: 'info', title }));
   return titles.length === 0 ? undefined : titles.join(' ');
 }
 
-/** A line as sentences: its title, and why or what then. */
+/** Formats a plan line as sentences: its title and its detail. */
 export function lineText(line: PlanLine): string {
   return noticeText(planNotice(line));
 }

@@ -9,8 +9,7 @@ import type { DecodedText } from '../core/config/textFile';
 import { samePath } from '../core/paths';
 
 /**
- * The text of a configuration file; what somebody is editing and has not saved yet, where one is. Empty where there is
- * no file.
+ * Returns the text of a configuration file, including unsaved edits. Empty if the file does not exist.
  *
  * @throws `config.unreadable`
  */
@@ -23,10 +22,10 @@ async function storedText(file: string): Promise<DecodedText> {
 }
 
 /**
- * Changes the text of a configuration file. Where someone is editing it, the change goes into their text, and is saved
- * with it. The file keeps its encoding.
+ * Changes the text of a configuration file and keeps its encoding. If the file has unsaved edits, the change is applied
+ * to them and saved with them.
  *
- * @param change gives the new text; what it throws is thrown, and nothing is written
+ * @param change returns the new text; if it throws, nothing is written
  * @throws `config.unreadable`, `config.notWritten`
  */
 export async function changeConfigText(

@@ -8,7 +8,7 @@ import { vaultWords } from '../sheets/vault';
 type Copied = Pick<ClusterEntry, 'config' | 'definition'>;
 
 /**
- * The locations that backups of a cluster are copied to. None where the platform stores all of them, even if the
+ * Returns the locations that a cluster's backups are copied to. Empty if the platform stores all of them, even if the
  * configuration names locations for all clusters.
  */
 export function copyTargets({ config, definition }: Copied): readonly CopyTarget[] {
@@ -16,9 +16,9 @@ export function copyTargets({ config, definition }: Copied): readonly CopyTarget
 }
 
 /**
- * Says what is copied, and what can't be.
+ * Describes what was copied, and what can't be copied.
  *
- * @param places addresses of the locations that everything in the vault was copied to
+ * @param locations the addresses that the whole vault was copied to
  */
 export function copiedText(
   { config, definition, backups }: Copied & Pick<ClusterEntry, 'backups'>,

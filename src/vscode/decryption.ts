@@ -8,7 +8,7 @@ import type { ClusterEntry } from './store/clusterStore';
 import { basename } from 'node:path';
 import { toErrorInfo } from '../core/errors';
 
-/** What a cluster's own configuration opens its backups with; nothing is asked. */
+/** Returns the decryption secrets from a cluster's configuration, without prompting. */
 export async function configuredDecryption(
   services: Services,
   entry: ClusterEntry,
@@ -19,7 +19,7 @@ export async function configuredDecryption(
   let formerPassphrases: string[] = [];
   try {
     for (const need of secretNeeds(entry.config, entry.definition)) {
-      // Opening a backup takes no token.
+      // Decryption does not need the connection's secrets.
       if (need.binding !== ENCRYPTION_BINDING) continue;
       if (need.opens) formerPassphrases = (await services.secrets.stored.former?.(need)) ?? [];
       const value = await services.secrets.stored(need);
@@ -40,7 +40,7 @@ export async function configuredDecryption(
   }
 }
 
-/** Asks for what opens an encrypted file; undefined when the person gives up. Nothing of it is stored. */
+/** Asks for the passphrase or key of an encrypted file, without storing it. Returns undefined if the user cancels. */
 export async function askDecryption(
   services: Services,
   path: string,
@@ -76,8 +76,8 @@ export async function askDecryption(
 }
 
 /**
- * Runs something on a source that may be encrypted: with what is configured first, then with what the person
- * gives, again and again until it opens or the person gives up.
+ * Runs an operation on a source that may be encrypted. Tries the configured secrets first, then asks until the source
+ * opens or the user cancels.
  */
 export async function withDecryption<T>(
   services: Services,

@@ -1,17 +1,17 @@
 import * as vscode from 'vscode';
 import type { Services } from './services';
 
-/** Definitions as read-only documents: of a backup, or as a cluster has them now. */
+/** The URI scheme of read-only documents with definitions from a backup or a live cluster. */
 export const DEFINITION_SCHEME = 'cluster-backup';
 
 const changed = new vscode.EventEmitter<vscode.Uri>();
 
-/** The document is to be read anew where it is open. */
+/** Makes VS Code reload the document if it is open. */
 export function tellChanged(uri: vscode.Uri): void {
   changed.fire(uri);
 }
 
-/** Serves definitions as documents. What that takes is loaded when the first one is opened. */
+/** Serves definitions as documents. The code that reads them is loaded on first use. */
 export function registerDefinitionDocuments(services: Services): vscode.Disposable {
   const late = () => import('./definitionTexts');
   return vscode.Disposable.from(

@@ -16,10 +16,10 @@ import { prunePlace, prunesOnPlatform } from './prunes';
 import type { Services } from './services';
 import type { ClusterEntry } from './store/clusterStore';
 
-/** Texts that were read for documents that are open now, by the document's address. */
+/** The texts of the open documents, by URI. */
 const texts = new Map<string, string>();
 
-/** Texts of the last comparison: many documents that come and go as one scrolls. */
+/** The texts of the last comparison, whose documents VS Code opens and closes while the user scrolls. */
 let compared = new Map<string, string>();
 
 /** Keeps the texts of a comparison until the next one. */
@@ -27,7 +27,7 @@ export function keepCompared(all: Map<string, string>): void {
   compared = all;
 }
 
-/** Opens a text as a document; it is not read again for that. */
+/** Opens a text as a read-only document, without reading its source again. */
 export async function openText(
   title: string,
   query: DefinitionQuery,
@@ -40,12 +40,12 @@ export async function openText(
   return uri;
 }
 
-/** The document was closed: its text is let go. */
+/** Drops the text of a closed document. */
 export function forgetText(uri: vscode.Uri): void {
   texts.delete(uri.toString());
 }
 
-/** The text of a document, read where it is not at hand: e.g. after the window was opened again. */
+/** Returns a document's text. Reads it from its source if it is not cached, for example after a window reload. */
 export async function definitionText(services: Services, uri: vscode.Uri): Promise<string> {
   const known = texts.get(uri.toString()) ?? compared.get(uri.toString());
   if (known !== undefined) return known;
@@ -72,7 +72,7 @@ async function prunePlan(services: Services, entry: ClusterEntry): Promise<strin
   return pruneDocument(prunesOnPlatform(entry) ? named(plan) : plan, localTimeText);
 }
 
-/** The text of a definition in a backup; without an ID, all of an export. Asks for the passphrase if it is not known. */
+/** Reads a definition from a backup, or a whole export if there is no ID. Asks for the passphrase if needed. */
 export function readArchived(
   services: Services,
   { path, id, as = 'json' }: { path: string; id?: string; as?: TextForm },
@@ -86,7 +86,7 @@ export function readArchived(
   return decrypted(services, path, read, known);
 }
 
-/** Opens a text of a backup that is open as a document of its own. */
+/** Opens a definition from an open backup as a separate document. */
 export async function openArchived(
   services: Services,
   { file: path, decryption }: { file: string; decryption: DecryptionSecrets },
@@ -100,7 +100,11 @@ export async function openArchived(
   await vscode.window.showTextDocument(uri, { preview: true });
 }
 
-/** Reads a file with the secrets of its cluster, or with those that the person enters. @throws `core.cancelled` */
+/**
+ * Reads a file with its cluster's secrets, or with those that the user enters.
+ *
+ * @throws `core.cancelled`
+ */
 export async function decrypted<T>(
   services: Services,
   path: string,
@@ -115,7 +119,7 @@ export async function decrypted<T>(
   return found;
 }
 
-/** Told how far it is, and can be cancelled. */
+/** Runs a read with a cancellable progress notification. */
 export function reading<T>(path: string, read: (options: CallOptions) => Promise<T>): Promise<T> {
   return withProgress(`Reading ${basename(path)}`, ({ signal, report }) =>
     read({ signal, progress: (update) => report(progressText(update)) }),

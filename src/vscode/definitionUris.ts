@@ -11,38 +11,41 @@ const querySchema = z.discriminatedUnion('of', [
     id: z.string(),
     as: z.enum(['json', 'compose', 'portable']),
   }),
-  /** One thing of a backup's contents, by its path there. */
+  /** An object in a backup's contents, by its path. */
   z.object({
     of: z.literal('thing'),
-    /** The backup's file; what a cluster held when it was compared has none. */
+    /** The backup's file. Missing for an object of a live cluster. */
     file: z.string().optional(),
     path: z.string(),
     form: z.enum(['json', 'text', 'binary']),
-    /** Unmasked. */
+    /** Shows secrets unmasked. */
     secrets: z.literal(true).optional(),
   }),
-  /** An export, whole. */
+  /** A whole export. */
   z.object({ of: z.literal('export'), path: z.string() }),
   z.object({ of: z.literal('live'), cluster: z.string(), id: z.string() }),
-  /** The platform's settings before or after a change: short, and there is nothing to read the later ones from. */
+  /**
+   * A platform's settings before or after a change. The text is in the URI, because it is short and the new settings
+   * can't be read from anywhere.
+   */
   z.object({ of: z.literal('retention'), text: z.string() }),
-  /** What a policy lets go of, planned anew where the plan that was shown is not at hand. */
+  /** A prune plan. It is computed again if the text is no longer cached. */
   z.object({ of: z.literal('prune'), cluster: z.string() }),
-  /** A configuration file as it will be. */
+  /** A configuration file after a planned change. */
   z.object({ of: z.literal('config'), text: z.string() }),
-  /** What is not there. */
+  /** The empty side of a comparison. */
   z.object({ of: z.literal('nothing') }),
 ]);
 
-/** Which text a document holds. */
+/** Identifies the text of a document. */
 export type DefinitionQuery = z.infer<typeof querySchema>;
 
-/** @param title what stands on the tab, without the ending */
+/** @param title the tab's title, without the file extension */
 export function definitionUri(title: string, query: DefinitionQuery): vscode.Uri {
   const ending = endingOf(query);
   return vscode.Uri.from({
     scheme: DEFINITION_SCHEME,
-    // One part: the tab shows the last one only. A slash of another kind stands for those of the title.
+    // The tab shows only the last path segment, so slashes in the title are replaced by a lookalike.
     path: `/${title.replaceAll('/', '∕')}.${ending}`,
     query: JSON.stringify(query),
   });
@@ -55,7 +58,7 @@ function endingOf(query: DefinitionQuery): string {
   return 'as' in query && query.as === 'compose' ? 'yaml' : 'json';
 }
 
-/** Undefined for an address that was not made here. */
+/** Returns undefined for a URI that this extension did not create. */
 export function parseDefinitionUri(uri: vscode.Uri): DefinitionQuery | undefined {
   try {
     return querySchema.parse(JSON.parse(uri.query));
@@ -67,12 +70,16 @@ export function parseDefinitionUri(uri: vscode.Uri): DefinitionQuery | undefined
 /** `service/web_api` → `web_api`; `volume/node1/data` → `data on node1`; `marathonApp//shop/web` → `/shop/web`. */
 export function nameOf(id: string): string {
   const [kind, ...parts] = id.split('/');
-  // A path of its own: nothing is on anything.
+  // The name is an absolute path, not a node and a name.
   if (parts[0] === '' && parts.length > 1) return parts.join('/');
   return parts.length === 0 ? (kind ?? id) : parts.reverse().join(' on ');
 }
 
-/** `web_api (backup of 3 May 10:00)`. @param word what it is in: "export" */
+/**
+ * Returns `web_api (backup of 3 May 10:00)`.
+ *
+ * @param noun "backup" or "export"
+ */
 export function backupTitle(id: string, created: string | undefined, word = 'backup'): string {
   const when = created === undefined ? '' : ` of ${momentText(created, new Date())}`;
   return `${nameOf(id)} (${word}${when})`;

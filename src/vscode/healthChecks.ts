@@ -2,7 +2,7 @@ import * as vscode from 'vscode';
 import type { Services } from './services';
 import { healthInterval } from './settings';
 
-/** Asks for the clusters' health while their view is seen; an idle editor asks nothing. */
+/** Polls the clusters' health while their view is visible, so that an idle editor sends no requests. */
 export function startHealthChecks(
   services: Services,
   view: vscode.TreeView<unknown>,

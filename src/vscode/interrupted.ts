@@ -4,8 +4,8 @@ import type { Services } from './services';
 import type { ClusterEntry } from './store/clusterStore';
 
 /**
- * Finishes, once for each cluster that answers, what a run that was cut off has left: e.g. services are brought back
- * that a consistent backup had stopped. Asks nobody, tells what was done.
+ * Cleans up after interrupted runs, once for each reachable cluster: for example, restarts services that a consistent
+ * backup had stopped. Never prompts, and reports what it did.
  */
 export function finishInterrupted(services: Services): vscode.Disposable {
   const { store, client, secrets, log, ui } = services;
@@ -23,7 +23,7 @@ export function finishInterrupted(services: Services): vscode.Disposable {
     } catch (error) {
       const { code, message, next } = toErrorInfo(error);
       log.warn(`${config.name}: an interrupted run could not be completed: ${code}: ${message}`);
-      // Somebody works on the cluster, and finishes it with that; asked again with the next look at its health.
+      // Another run has the lock and will clean up. Try again after the next health check.
       if (code === 'vault.locked') asked.delete(key);
       else {
         void ui.warn(

@@ -9,16 +9,15 @@ import { Observable } from './store/observable';
 import { CONFIG_FILE } from '../app/userFolders';
 import type { ConfigProblem } from '../core/config/parse';
 
-/** A missed backup is told of once it has been so this long: after a machine's sleep an agent makes up for it first. */
+/** The delay before a missed backup is reported, so that an agent can catch up after the machine wakes. */
 const SETTLE_MS = 2 * 60_000;
-/** More at once are told of together. */
+/** More problems than this are combined into one notification. */
 const MAX_SEPARATE = 2;
 const SHOWN = 'notices.told';
 const REMEMBERED = 500;
 
-/** What one notification is about. */
 interface Notice {
-  /** Told once, in whatever window. */
+  /** Identifies the problem, so that it is shown only once across all windows. */
   key: string;
   severity: 'warning' | 'bad';
   text: string;
@@ -26,8 +25,8 @@ interface Notice {
 }
 
 /**
- * Notifications of what a person must know though nobody asked: a scheduled run failed, a backup is damaged or was
- * missed. Each is told once, by the window in which the person is, and nothing is told when all is well again.
+ * Notifies the user of failed scheduled runs, and of damaged or missed backups. Each problem is shown once, in the
+ * focused window. Nothing is shown when it is resolved.
  */
 export class Notices extends Observable {
   /** When each problem was first seen. */
@@ -52,7 +51,7 @@ export class Notices extends Observable {
     );
   }
 
-  /** Tells what is there to tell by now. */
+  /** Shows the notifications that are due. */
   look(): void {
     clearTimeout(this.timer);
     const now = Date.now();
@@ -89,7 +88,7 @@ export class Notices extends Observable {
         // A failure already explains why the backup was missed.
         missed: !hasFailure && `${cluster}:${newest ?? 0}`,
         damaged: id,
-        // A run is tried again and again: one notification, until a run succeeds.
+        // A failed run is retried many times, so notify only once until a run succeeds.
         failed: activity && hasFailed(activity) && `${cluster}:${runs.lastGood(name)?.id ?? ''}`,
       }[code];
       const action: Notice['action'] =
@@ -121,10 +120,10 @@ function together(notices: readonly Notice[]): Omit<Notice, 'key'> {
   };
 }
 
-/** How long (ms) nobody types before the text is looked at. */
+/** The pause in typing after which the text is checked. */
 const REST = 400;
 
-/** What is wrong or doubtful in the configuration files stands at its line, also while they are edited. */
+/** Shows errors and warnings in the configuration files as diagnostics, including while they are edited. */
 function showConfigProblems({ store }: Pick<Services, 'store'>): vscode.Disposable {
   const collection = vscode.languages.createDiagnosticCollection('Cluster Backup');
   let timer: NodeJS.Timeout | undefined;
@@ -148,7 +147,7 @@ function showConfigProblems({ store }: Pick<Services, 'store'>): vscode.Disposab
   };
   const soon = () => {
     clearTimeout(timer);
-    // A file that can't be read is told of in the tree.
+    // The tree already reports files that can't be read.
     timer = setTimeout(() => void look().catch(() => undefined), REST);
   };
   return vscode.Disposable.from(
@@ -161,7 +160,7 @@ function showConfigProblems({ store }: Pick<Services, 'store'>): vscode.Disposab
   );
 }
 
-/** Marks the line from the place on. */
+/** Marks the problem from its offset to the end of the line. */
 function diagnostic(
   text: string,
   { offset, line, message }: ConfigProblem,

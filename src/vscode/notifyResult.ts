@@ -4,10 +4,14 @@ import { resultLine, warningsOf } from '../sheets/row';
 import { counted } from '../text/figures';
 import type { Ui } from './ui';
 
-/** The page of the backup shows the others. */
+/** The backup's page shows the remaining notes. */
 const SHOWN_NOTES = 3;
 
-/** A result as a notification: warnings first, and no IDs or paths. @returns the button that was selected */
+/**
+ * Shows a result as a notification, with warnings first and without IDs or paths.
+ *
+ * @returns the button that was selected
+ */
 export function notifyResult(
   ui: Pick<Ui, 'info' | 'warn' | 'error'>,
   sheet: Sheet,

@@ -7,12 +7,12 @@ const plain = (name: string): string => name.normalize().toLowerCase();
 
 type Entries = Pick<ClusterStore, 'entries'>;
 
-/** The backup whose file lies there, and its cluster. */
+/** Returns the backup with this path, and its cluster. */
 export function backupAt(
   { entries }: Entries,
   path: string,
 ): { entry: ClusterEntry; backup: Backup } | undefined {
-  // Names first: there may be a hundred thousand, and whole paths take longer.
+  // Compare names first: there may be 100,000 backups, and comparing paths is slower.
   const name = plain(basename(path));
   for (const entry of entries) {
     const backup = entry.backups.find(
@@ -23,7 +23,7 @@ export function backupAt(
   return undefined;
 }
 
-/** The cluster in whose vault a file lies: the one that lists it as its backup first. */
+/** Returns the cluster that lists the file as a backup, or else one whose vault contains the file. */
 export function ownerOf(store: Entries, path: string): ClusterEntry | undefined {
   return (
     backupAt(store, path)?.entry ?? store.entries.find(({ config }) => isInside(config.vault, path))

@@ -2,20 +2,20 @@ import type * as vscode from 'vscode';
 import { defined } from '../core/defined';
 import { editorText } from '../text/escape';
 
-/** An entry of a quick pick. Its texts are shown as they are written. */
+/** An item of a quick pick. Its texts are shown literally. */
 export interface PickItem {
   label: string;
-  /** An icon of the editor, by its name, before the label. */
+  /** The name of a VS Code icon, shown before the label. */
   icon?: string;
   description?: string;
   detail?: string;
-  /** Ticked beforehand, where several can be picked. */
+  /** Initially checked in a multi-select. */
   picked?: boolean;
-  /** Shown whatever the filter says. */
+  /** Shown even if it does not match the filter. */
   alwaysShow?: boolean;
 }
 
-/** An entry as the editor takes it. */
+/** An item in the form that VS Code expects. */
 export interface Row<T> extends vscode.QuickPickItem {
   item: T;
 }

@@ -2,18 +2,18 @@ import * as vscode from 'vscode';
 import { defined } from '../core/defined';
 import { editorText } from '../text/escape';
 
-/** How something goes on that a notification shows. */
+/** The cancellation signal and the progress reporter of a notification. */
 export interface Shown {
-  /** Aborted when the person cancels. */
+  /** Aborted when the user cancels. */
   signal: AbortSignal;
   /** @param increment percent since the last report */
   report: (message: string, increment?: number) => void;
 }
 
 /**
- * Shows a notification with a button to cancel until `run` ends.
+ * Shows a notification with a Cancel button until `run` ends.
  *
- * @param abort for callers that cancel by themselves, too
+ * @param abort lets the caller cancel too
  */
 export async function withProgress<T>(
   title: string,
@@ -41,7 +41,11 @@ export async function withStatus<T>(title: string, run: () => Promise<T>): Promi
   return await vscode.window.withProgress({ location, title: editorText(title) }, run);
 }
 
-/** Shows in the status bar for some seconds that something is done. @param icon of the editor, by its name */
+/**
+ * Shows a message in the status bar for a few seconds.
+ *
+ * @param icon the name of a VS Code icon
+ */
 export function showBriefly(icon: string, text: string, seconds = 4): void {
   vscode.window.setStatusBarMessage(`$(${icon}) ${editorText(text)}`, seconds * 1000);
 }

@@ -1,20 +1,20 @@
 import type { ProgressUpdate } from '../core/ports';
 import { amountText, bytesText } from '../text/figures';
 
-/** A progress update in words: "Backing up: 12 MB of 40 MB". */
+/** Formats a progress update: "Backing up: 12 MB of 40 MB". */
 export function progressText(update: ProgressUpdate, bytesPerSecond?: number): string {
   const amount = amountText(update);
   const rate = bytesPerSecond === undefined ? '' : `, ${bytesText(bytesPerSecond)}/s`;
   return amount === '' ? update.phase : `${update.phase}: ${amount}${rate}`;
 }
 
-/** Bytes a second over the last few seconds, from updates as they come. */
+/** Measures bytes per second over the last few seconds of progress updates. */
 export class RateMeter {
   readonly #samples: { at: number; done: number }[] = [];
 
   constructor(private readonly now: () => number = () => performance.now()) {}
 
-  /** @returns bytes a second, once there is enough to tell */
+  /** @returns bytes per second, or undefined until there are enough samples */
   update({ done, unit }: ProgressUpdate): number | undefined {
     if (done === undefined || unit !== 'bytes') return undefined;
     const at = this.now();

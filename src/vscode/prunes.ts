@@ -8,20 +8,19 @@ import type { ClusterEntry, ClusterStore } from './store/clusterStore';
 
 type Pruned = Pick<ClusterEntry, 'definition' | 'config'>;
 
-/** Whether what a cluster's policy is about lies on the platform, not in the vault. */
+/** Whether a cluster's policy applies to backups on the platform instead of the vault. */
 export function prunesOnPlatform({ definition, config }: Pruned): boolean {
   return isHostedMode({ definition }, config.policy?.mode);
 }
 
-/** Whether a policy may let go of anything of a cluster: some platforms keep that to themselves. */
+/** Whether the policy may delete any backups of a cluster. Some platforms do not allow that. */
 export function prunes({ definition, config }: Pruned): boolean {
   if (config.policy === undefined) return false;
   return !prunesOnPlatform({ definition, config }) || whyNothingGoesThere(definition) === undefined;
 }
 
 /**
- * Where what a cluster's policy is about lies. A platform has to be asked, for which secrets may be needed; a vault has
- * not.
+ * Returns where the policy's backups are. A platform may need secrets for this; a vault does not.
  *
  * @throws `config.secretMissing`
  */
@@ -35,7 +34,7 @@ export async function prunePlace(
   return { cluster: await store.resolve(entry, lookup), mode: policy?.mode };
 }
 
-/** An answer of the platform that is older tells nothing any more of what goes next. */
+/** An older listing can't predict what the next prune deletes. */
 const FRESH_MS = 15 * 60_000;
 const MINUTE_MS = 60_000;
 
@@ -47,14 +46,15 @@ interface Known {
 }
 
 /**
- * What policies say of the backups on platforms, as a prune would: worked out once a list, not once a row.
+ * Caches the retention decisions for backups on platforms, so that they are computed once for each listing, not for
+ * each row.
  */
 export class HostedDecisions {
   readonly #known = new WeakMap<readonly HostedBackup[], Known>();
 
   /**
-   * What the policy says of one of them now. Undefined where it says nothing of those there, where the platform lets
-   * them go by itself or lets nobody delete them, and where the list may not be what lies there any more.
+   * Returns the policy's current decision for a backup. Undefined if the policy does not apply to the platform, if the
+   * platform deletes backups itself or forbids deletion, or if the listing may be outdated.
    */
   of(
     { definition, config }: Pick<ClusterEntry, 'definition' | 'config'>,

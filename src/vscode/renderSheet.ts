@@ -13,7 +13,7 @@ const COLORS: Readonly<Partial<Record<Tone, string>>> = {
   bad: 'testing.iconFailed',
 };
 
-/** A sheet as a row of a tree, with its tooltip. */
+/** Renders a sheet as a tree item with a tooltip. */
 export function sheetItem(
   sheet: RowSheet,
   now: Date,
@@ -54,7 +54,7 @@ export function sheetTooltip(sheet: Sheet): vscode.MarkdownString {
   );
 }
 
-/** Facts and notices as the plain text of a dialog. */
+/** Renders facts and notices as plain text for a dialog. */
 export function dialogText({ facts, notices }: Pick<Sheet, 'facts' | 'notices'>): string {
   const lines = factTexts(facts).map((fact) => fact.join(': '));
   return [lines.join('\n'), ...listed(notices).map(noticeText)].filter(Boolean).join('\n\n');

@@ -6,13 +6,13 @@ import { showBriefly } from './progress';
 import type { Services } from './services';
 
 export interface RunOptions {
-  /** Commands that only look may run in a workspace that is not trusted. */
+  /** Lets a read-only command run in an untrusted workspace. */
   untrusted?: boolean;
 }
 
 /**
- * The one funnel around every command: trust, time, log, and errors as the person gets them. Resolves to
- * undefined when the command failed or was cancelled; both have been told by then.
+ * Wraps every command: checks workspace trust, logs the duration and shows errors. Resolves to undefined if the command
+ * failed or was cancelled, after reporting that to the user.
  */
 export async function runCommand<T>(
   services: Services,
@@ -38,13 +38,13 @@ export async function runCommand<T>(
       showBriefly('circle-slash', 'Cancelled');
       return undefined;
     }
-    // Told without being waited for: a notification stays until it is closed.
+    // Not awaited, because a notification stays until it is closed.
     void tellError(services, id, toErrorInfo(error));
     return undefined;
   }
 }
 
-/** What failed and what to do next, with the whole story one click away. */
+/** Shows an error and what to do next, with a button that opens the log. */
 export async function tellError(services: Services, id: string, info: ErrorInfo): Promise<void> {
   const { log, ui } = services;
   log.error(`${id}: ${info.code}: ${info.message} ${info.next}`);

@@ -24,17 +24,17 @@ type Params<M extends LongMethod> = Parameters<Operations[M]>[0];
 type Result<M extends LongMethod> = Awaited<ReturnType<Operations[M]>>;
 
 /**
- * Runs a long operation in a process of its own, with a notification that shows phase, figures and rate and
- * cancels for real, and as an entry of the Activity view.
+ * Runs a long operation in its own process and lists it in the Activity view. A cancellable notification shows the
+ * phase, amount and rate.
  */
 export async function runOperation<M extends LongMethod>(
   services: Services,
   title: string,
   method: M,
   params: Omit<Params<M>, keyof Recorded>,
-  /** For callers that cancel by themselves, too. */
+  /** Lets the caller cancel too. */
   abort = new AbortController(),
-  /** Said until there is progress. */
+  /** Shown until the first progress update. */
   opening?: string,
 ): Promise<Result<M>> {
   const activityId = ulid();

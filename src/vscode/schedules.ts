@@ -13,8 +13,8 @@ interface Running {
 }
 
 /**
- * The clusters' schedules, run by this window while it is open and the setting says so. Never in a workspace that is
- * not trusted: its configuration could have programs run.
+ * Runs the clusters' schedules in this window while the setting is on. Never runs in an untrusted workspace, because
+ * its configuration could start programs.
  */
 export class Schedules implements vscode.Disposable {
   #running: Running | undefined;
@@ -31,12 +31,12 @@ export class Schedules implements vscode.Disposable {
     this.#follow();
   }
 
-  /** What the agent of this window does; undefined while there is none. */
+  /** The state of this window's agent, or undefined if none runs. */
   get state(): AgentState | undefined {
     return this.#running?.state?.();
   }
 
-  /** Whether an agent runs in this window, or is about to end. */
+  /** Whether an agent runs in this window, including one that is stopping. */
   get isRunning(): boolean {
     return this.#running !== undefined;
   }
@@ -55,7 +55,7 @@ export class Schedules implements vscode.Disposable {
       .catch((error: unknown) => this.#tell(error))
       .then(() => {
         this.#running = undefined;
-        // Switched on again while the last one was ending.
+        // The setting may have been turned on again while the agent was stopping.
         if (stop.signal.aborted) this.#follow();
       });
   }

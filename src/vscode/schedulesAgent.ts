@@ -1,4 +1,4 @@
-// Loaded when this window begins to run schedules: the agent, its work and its hooks.
+// Loaded only when this window starts to run schedules.
 import { existsSync } from 'node:fs';
 import { ulid } from 'ulid';
 import type * as vscode from 'vscode';
@@ -17,9 +17,10 @@ import type { Services } from './services';
 type AgentServices = Omit<Services, 'schedules'>;
 
 /**
- * An agent over this window's operations and stored secrets. It asks nobody: what is missing is told once, with a button.
+ * Creates an agent that uses this window's operations and stored secrets. It never prompts: a missing secret is
+ * reported once, with a button to enter it.
  *
- * @param signal ends its notices; the agent itself is ended by what it is run with
+ * @param signal cancels its notifications; the agent itself is stopped by the signal passed to `run`
  */
 export function prepareSchedules(
   services: AgentServices,
@@ -58,7 +59,7 @@ export function prepareSchedules(
     }
   };
   const subscriptions: vscode.Disposable[] = [
-    // The configuration was read anew.
+    // The configuration was reloaded.
     store.onDidChange((entry) => {
       if (entry !== undefined || store.state === 'loading') return;
       agent.wake();
@@ -75,7 +76,7 @@ export function prepareSchedules(
   };
 }
 
-/** Long work gets a process of its own, and can be cancelled in the Activity view. */
+/** Runs long operations in their own process, so that they can be cancelled in the Activity view. */
 function threaded(services: AgentServices): AgentOperations {
   const { client, activities } = services;
   const owned = async <T>(
@@ -119,7 +120,7 @@ function threaded(services: AgentServices): AgentOperations {
   };
 }
 
-/** @returns whether it was given */
+/** @returns whether the user entered the secret */
 async function tellMissing(
   { ui, secrets, log }: AgentServices,
   cluster: string,

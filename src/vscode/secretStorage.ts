@@ -5,13 +5,13 @@ import type { TryPassphrase } from './askPassphrase';
 import type { Ui } from './ui';
 
 /**
- * Stored secrets. A secret is bound to what it was entered for: its key holds the address, so a file that
- * points the same name at another host finds nothing and the person is asked.
+ * The secrets in VS Code's secret storage. Each key includes the address that the secret was entered for, so a
+ * configuration that points the same name at another host finds nothing and the user is asked.
  */
 export class SecretStore {
-  /** Set as soon as somebody can do it. */
+  /** Set when the commands are registered. */
   tryPassphrase: TryPassphrase | undefined;
-  /** Set once it is known whether the editor keeps secrets: why what is stored now will be gone. Told once. */
+  /** A warning that VS Code may not keep secrets. It is shown once, when the next secret is stored. */
   forgetful: string | undefined;
 
   constructor(
@@ -20,7 +20,7 @@ export class SecretStore {
     private readonly ui: () => Ui,
   ) {}
 
-  /** Looks up without asking. */
+  /** Looks up a secret without prompting. */
   readonly stored: SecretLookup = Object.assign(
     async ({ reference, binding }: SecretNeed) =>
       'env' in reference
@@ -29,7 +29,7 @@ export class SecretStore {
     { former: (need: SecretNeed) => this.#former(need) },
   );
 
-  /** Looks up, and asks where a stored secret is not there; undefined when the person gives up. */
+  /** Looks up a secret, and prompts if it is not stored. Returns undefined if the user cancels. */
   readonly asking: SecretLookup = Object.assign(
     async (need: SecretNeed) =>
       (await this.stored(need)) ?? ('env' in need.reference ? undefined : this.ask(need)),
@@ -55,7 +55,7 @@ export class SecretStore {
     return value;
   }
 
-  /** Stores a secret. A passphrase that was there before is kept, to open old backups. */
+  /** Stores a secret. A replaced passphrase is kept, to open old backups. */
   async store(name: string, binding: string, value: string): Promise<void> {
     const { ENCRYPTION_BINDING } = await import('../core/config/secrets');
     const key = keyOf(name, binding);
@@ -66,7 +66,7 @@ export class SecretStore {
     }
     await this.storage.store(key, value);
     if (this.forgetful !== undefined) void this.ui().warn(this.forgetful);
-    // The editor drops the fourth notification within a second, which may be the one that matters.
+    // Warn only once: VS Code drops the fourth notification within a second, which may be the important one.
     this.forgetful = undefined;
   }
 
@@ -98,10 +98,10 @@ function keyOf(name: string, binding: string): string {
 const MARK = 'mark';
 
 /**
- * Whether the editor keeps secrets. VS Code in a browser may hold them in the page's memory only, and tells no extension
- * so: a mark that was left at an earlier start and has gone since does.
+ * Checks whether VS Code stores secrets permanently. In a browser it may keep them in memory only, and no API reports
+ * that. So a marker is stored, and looked for at the next start.
  *
- * @returns why a secret that is stored now will be gone, or may be; undefined where it is kept
+ * @returns a warning if secrets will or may be lost, otherwise undefined
  */
 export async function forgetfulness(
   { secrets, globalState }: Pick<vscode.ExtensionContext, 'secrets' | 'globalState'>,

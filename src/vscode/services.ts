@@ -13,34 +13,34 @@ import type { AgentState } from '../core/agent/ports';
 import type { StatusBar } from './statusBar';
 import type { Ui } from './ui';
 
-/** What commands, trees, editors and panels of the extension work with. Made once, in `activate`. */
+/** The shared dependencies of commands, trees, editors and panels. Created once, in `activate`. */
 export interface Services {
   context: vscode.ExtensionContext;
-  /** Heavy work, in processes of its own. */
+  /** Runs heavy work in separate processes. */
   client: OperationsClient;
-  /** The whole story of everything, secrets taken out. */
+  /** The detailed log, with secrets removed. */
   log: vscode.LogOutputChannel;
   store: ClusterStore;
   /** The clusters' objects. */
   contents: ContentsStore;
   /** Backups on the platforms. */
   hosted: HostedStore;
-  /** How their backups stand under their policies. */
+  /** The policy status of each cluster. */
   standings: StandingStore;
   changes: ChangesStore;
-  /** What schedules ran last. */
+  /** The latest scheduled runs. */
   runs: ScheduledRuns;
   statusBar: StatusBar;
-  /** Run by this window, where its setting says so. */
+  /** Runs schedules in this window if the setting is on. */
   schedules: vscode.Disposable & { state: AgentState | undefined; isRunning: boolean };
-  /** Shows a cluster in its view, or one of its backups. */
+  /** Reveals a cluster, or one of its backups, in the *Clusters* view. */
   reveal: (entry: ClusterEntry, backup?: string) => Promise<void>;
-  /** Rows of the *Clusters* view that a key was pressed on. */
+  /** Returns the rows of the *Clusters* view that a key was pressed on. */
   focusedRows: () => readonly ClusterTreeNode[];
   secrets: SecretStore;
   activities: ActivityTree;
-  /** What ran, here and elsewhere. */
+  /** The activities of this window and of other processes. */
   journal: ActivityStore;
-  /** Tests put their own here. */
+  /** Tests replace this with a mock. */
   ui: Ui;
 }

@@ -6,16 +6,16 @@ function read<T>(id: string, fallback: T): T {
   return vscode.workspace.getConfiguration(id.slice(0, dot)).get<T>(id.slice(dot + 1), fallback);
 }
 
-/** Seconds between two questions about a cluster's health while the view is visible; 0 asks on demand. */
+/** Seconds between health checks while the view is visible. 0 checks only on demand. */
 export const healthInterval = () => read<number>(settings.healthInterval, 60);
 
-/** Whether a restore first backs up what the cluster holds. */
+/** Whether a restore first makes a safety backup. */
 export const safetyBackup = () => read<boolean>(settings.safetyBackup, true);
 
-/** Whether this editor carries out the policies itself while it is open. */
+/** Whether this editor runs the schedules while it is open. */
 export const runSchedules = () => read<boolean>(settings.runSchedules, false);
 
-/** Has it do so from now on. */
+/** Turns on running schedules in the user settings. */
 export async function runSchedulesHere(): Promise<void> {
   const { Global } = vscode.ConfigurationTarget;
   await vscode.workspace.getConfiguration().update(settings.runSchedules, true, Global);

@@ -12,13 +12,13 @@ const BACKGROUNDS: Record<string, string> = {
   bad: 'statusBarItem.errorBackground',
 };
 
-/** The item in the status bar: how the worst cluster's backups stand. Hidden while there is nothing to tell of. */
+/** The status bar item, which shows the worst status of all clusters. It is hidden if there is nothing to show. */
 export class StatusBar extends Observable {
   readonly item = vscode.window.createStatusBarItem(
     'clusterBackup.state',
     vscode.StatusBarAlignment.Left,
   );
-  /** Whether it is shown: the editor itself does not say. */
+  /** Whether the item is visible. VS Code has no API to read that. */
   shown = false;
 
   constructor(private readonly services: { store: ClusterStore; standings: StandingStore }) {

@@ -15,9 +15,9 @@ const ROWS = 12;
 const isIdle = ({ state }: Clusters[number]) => state.lines[0]?.code === NOT_RUNNING;
 
 /**
- * What the item in the status bar shows; undefined if there is nothing. `spoken` is the tooltip for screen readers.
+ * Returns the content of the status bar item, or undefined if there is nothing to show.
  *
- * @param problems number of problems in configuration files
+ * @param problems the number of problems in configuration files
  */
 export function statusWords(clusters: Clusters, problems: number, now: Date) {
   if (clusters.length + problems === 0) return undefined;
@@ -47,7 +47,7 @@ export function statusWords(clusters: Clusters, problems: number, now: Date) {
   return { severity, icon: ICONS[severity], text, tooltip, spoken };
 }
 
-/** The state of a cluster in a few words. */
+/** Summarizes the state of a cluster in a few words. */
 export function wordsOf({ severity, lines }: ClusterState): string {
   const words = [...new Set(lines.map((line) => line.words))].join(', ');
   return words || (severity === 'good' ? 'all good' : 'no policy');

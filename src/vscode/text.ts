@@ -4,19 +4,19 @@ export { escapeMarkdown };
 
 export { localTimeText as timeText, momentText } from '../text/localTime';
 
-/** A kind of objects as words: `marathonApp` is a "marathon app". */
+/** Formats an object's kind as words: `marathonApp` becomes "marathon app". */
 export function kindText(kind: string): string {
   return kind.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 }
 
-/** Markdown that is ready to be shown. Only the functions below make it, so no text from outside gets into it as syntax. */
+/** Markdown that is safe to show. Only the functions below create it, so untrusted text never becomes syntax. */
 class Markdown {
   constructor(readonly source: string) {}
 }
 
 export type { Markdown };
 
-/** Markdown in which inserted texts stay text: formatted`**${name}**`. */
+/** A template tag that escapes the inserted strings. */
 export function formatted(
   parts: TemplateStringsArray,
   ...inserted: readonly (string | Markdown)[]
@@ -25,19 +25,19 @@ export function formatted(
   return new Markdown(String.raw({ raw: parts }, ...shown));
 }
 
-/** An icon of the editor, by its name. */
+/** Returns a VS Code icon by its name. */
 export function iconMarkdown(name: string): Markdown {
   return new Markdown(`$(${name})`);
 }
 
-/** A link that runs a command; the tooltip has to allow it. */
+/** Returns a link that runs a command. The tooltip must enable that command. */
 export function commandLink(title: string, command: string): Markdown {
   return new Markdown(`[${escapeMarkdown(title)}](command:${command})`);
 }
 
 type Cells = readonly (string | Markdown)[];
 
-/** Rows as a table, by default without titles. */
+/** Returns a table, by default without column titles. */
 export function markdownTable(rows: readonly Cells[], titles: Cells = ['', '']): Markdown {
   const line = (cells: Cells) =>
     `| ${cells.map((cell) => formatted`${cell}`.source).join(' | ')} |`;

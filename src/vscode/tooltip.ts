@@ -1,7 +1,11 @@
 import * as vscode from 'vscode';
 import type { Markdown } from './text';
 
-/** A tooltip of several paragraphs, in which `$(name)` is an icon. @param commands ids of those that its links may run */
+/**
+ * Builds a tooltip from paragraphs, in which `$(name)` is an icon.
+ *
+ * @param commands the IDs of the commands that its links may run
+ */
 export function tooltip(
   paragraphs: readonly Markdown[],
   commands: readonly string[] = [],

@@ -3,55 +3,55 @@ import { editorText, printable } from '../text/escape';
 import { rowsOf } from './pickRows';
 import type { PickItem, Row } from './pickRows';
 
-/** A question with buttons that blocks until answered. */
+/** A modal dialog with one button to continue. */
 export interface Confirmation {
   message: string;
   detail?: string;
-  /** The button that goes on; escape and "Cancel" do not. */
+  /** The label of the button that continues. */
   accept: string;
 }
 
-/** A question that blocks until answered, with more than one way to go on. */
+/** A modal dialog with several ways to continue. */
 export interface Decision {
   message: string;
   detail?: string;
-  /** The ways to go on, the usual one first; escape and "Cancel" do not. */
+  /** The labels of the buttons that continue, the default first. */
   buttons: readonly string[];
-  /** Stands in place of "Cancel" where nothing is called off by it. */
+  /** Replaces the "Cancel" label if closing the dialog cancels nothing. */
   leave?: string;
 }
 
-/** One step of several: its number in the title, and a way back. */
+/** A step of a wizard, with its number in the title and a Back button. */
 export interface Step {
   title: string;
   step: number;
   canGoBack: boolean;
-  /** What came of the step before; stands in the title. */
+  /** The result of the previous step, shown in the title. */
   note?: string;
-  /** Label of what was picked when this was asked before. */
+  /** The label of the item that was picked the last time. */
   chosen?: string | undefined;
 }
 
-/** A line to type in. `validateInput` says what is wrong with it. */
+/** Options of an input box. `validateInput` returns an error message. */
 export type InputOptions = Omit<vscode.InputBoxOptions, 'validateInput'> & {
   validateInput?: (value: string) => string | undefined;
 };
 
-/** What a step answers when the person wants the one before. */
+/** The result of a step when the user selects Back. */
 export const BACK = Symbol('back');
 
 /**
- * Everything that is asked of the person, behind one interface: commands never call the editor's dialogs
- * themselves, so that tests can answer for the person, and texts from outside are shown as they are written.
+ * All prompts and notifications. Commands never call VS Code's dialogs directly, so that tests can answer for the user
+ * and untrusted text is shown literally.
  */
 export interface Ui {
-  /** @param later what is still asked for: it is added while the person chooses. Must not reject */
+  /** @param moreItems items that are still loading, and are added while the list is open; must not reject */
   pick<T extends PickItem>(
     items: readonly T[] | Promise<readonly T[]>,
     options: vscode.QuickPickOptions,
     later?: Promise<readonly T[]>,
   ): Promise<T | undefined>;
-  /** Several of them; those that are ticked beforehand say `picked`. */
+  /** A multi-select. Items with `picked` are checked initially. */
   pickMany<T extends PickItem>(
     items: readonly T[],
     options: vscode.QuickPickOptions,
@@ -62,16 +62,16 @@ export interface Ui {
     items: readonly T[],
     placeholder: string,
   ): Promise<T | typeof BACK | undefined>;
-  /** Several of them, or none. */
+  /** A multi-select step. The selection may be empty. */
   pickManyStep<T extends PickItem>(
     step: Step,
     items: readonly T[],
     placeholder: string,
   ): Promise<readonly T[] | typeof BACK | undefined>;
   /**
-   * A step that shows that something is waited for, and can be left meanwhile.
+   * Shows a busy step until `until` settles. The user can go back or cancel meanwhile.
    *
-   * @throws what `until` rejects with
+   * @throws the rejection of `until`
    */
   busyStep(
     step: Step,
@@ -85,7 +85,7 @@ export interface Ui {
     },
   ): Promise<string | typeof BACK | undefined>;
   confirm(confirmation: Confirmation): Promise<boolean>;
-  /** The button that was pressed, if one was. */
+  /** Returns the selected button, if any. */
   decide(decision: Decision): Promise<string | undefined>;
   openFile(options: vscode.OpenDialogOptions): Promise<vscode.Uri | undefined>;
   saveFile(options: vscode.SaveDialogOptions): Promise<vscode.Uri | undefined>;
@@ -94,10 +94,13 @@ export interface Ui {
   error(message: string, ...actions: string[]): Promise<string | undefined>;
 }
 
-/** What is asked stays until it is answered or Escape is pressed: an editor that opens meanwhile takes the focus. */
+/**
+ * Keeps a prompt open until it is answered or Escape is pressed, because an editor that opens meanwhile takes the
+ * focus.
+ */
 const STAYS = { ignoreFocusOut: true };
 
-/** The editor's own dialogs. */
+/** The implementation with VS Code's dialogs. */
 export const editorUi: Ui = {
   pick: pickOne,
   pickMany,
@@ -132,7 +135,7 @@ export const editorUi: Ui = {
   error: told((message, ...actions) => vscode.window.showErrorMessage(message, ...actions)),
 };
 
-/** Characters that the editor shows of a message without a button: it cuts it to one line. */
+/** VS Code cuts a message without buttons to one line of about this many characters. */
 const LINE = 56;
 
 function told(show: (message: string, ...actions: string[]) => Thenable<string | undefined>) {
@@ -244,7 +247,7 @@ async function busyStep(
   try {
     return await Promise.race([loaded, left]);
   } finally {
-    // What takes its place shows at once; left by hand, it is hidden already.
+    // Hide it now, so that the next step shows at once. If the user left, it is already hidden.
     pick.hide();
     loaded.catch(() => undefined);
   }
@@ -267,7 +270,7 @@ async function inputStep(
   return ask(input, step, () => (check() ? input.value : undefined));
 }
 
-/** Shows a step until it is answered, left by the back button, or closed. */
+/** Shows a step until the user answers, goes back or closes it. */
 async function ask<T>(
   input: vscode.QuickPick<vscode.QuickPickItem> | vscode.InputBox,
   step: Step,

@@ -5,13 +5,13 @@ import { ageText } from '../../text/figures';
 import { activityTitle } from '../tree/activityTree';
 import type { ActivityNode } from '../tree/activityTree';
 
-/** Stops an activity of this window. */
+/** Cancels an activity that runs in this window. */
 export async function cancelActivity(services: Services, node?: ActivityNode): Promise<void> {
   const id = node?.activity.id ?? (await pickRunning(services))?.activity.id;
   if (id !== undefined) services.activities.cancel(id);
 }
 
-/** Opens what an activity wrote into the journal. */
+/** Opens the log of an activity. */
 export async function showActivityLog(services: Services, node?: ActivityNode): Promise<void> {
   const chosen = node ?? (await pickAny(services));
   if (chosen === undefined) return;

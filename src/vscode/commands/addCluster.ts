@@ -23,7 +23,7 @@ const CHANGE = 'Change Settings';
 const AGAIN = 'Try Again';
 const ANYWAY = 'Add Anyway';
 
-/** *Add Cluster…*: asks, tests the connection, says what it found, then writes it into the file and shows its row. */
+/** *Add Cluster…*: asks for the settings, tests the connection, writes the configuration and reveals the new row. */
 export async function addCluster(services: Services): Promise<void> {
   const { ui, store } = services;
   const questions = new ClusterQuestions(ui, {
@@ -61,7 +61,7 @@ export async function addCluster(services: Services): Promise<void> {
   if (entry !== undefined) await services.reveal(entry);
 }
 
-/** @returns what was found, or `CHANGE`; undefined when the person gives up */
+/** @returns a summary of the cluster's status, `CHANGE` to edit the settings, or undefined if the user cancels */
 async function connected(services: Services, cluster: NewCluster): Promise<string | undefined> {
   for (;;) {
     try {
@@ -81,7 +81,7 @@ async function connected(services: Services, cluster: NewCluster): Promise<strin
   }
 }
 
-/** What this machine knows of, but for what is configured already. */
+/** Finds the clusters that are set up on this machine but not configured yet. */
 async function findClusters({ store, log }: Services): Promise<Asked['found']> {
   const found = await Promise.all(
     systems.map(async (system) => {
@@ -102,7 +102,7 @@ async function findClusters({ store, log }: Services): Promise<Asked['found']> {
   return found.flat().filter((one) => !isKnown(one));
 }
 
-/** Asks with no more than an address: who it is, and whether it wants a login. */
+/** Returns a probe that uses only the address, to identify the cluster and see whether it needs a login. */
 function reachOf({ client }: Services): Reach {
   return async (draft, signal) => {
     const cluster = await resolveDraft(draft, () => Promise.resolve(undefined));
@@ -113,7 +113,7 @@ function reachOf({ client }: Services): Reach {
   };
 }
 
-/** A new passphrase is entered twice; where the vault has backups of that name, it is the known one. */
+/** Confirms the passphrase: it must open the vault's backups of that name, or be entered twice. */
 async function settlePassphrase(services: Services, cluster: NewCluster): Promise<boolean> {
   const typed = cluster.secrets.find(({ field }) => field === 'encryption.passphrase');
   if (typed === undefined) return true;
@@ -130,7 +130,9 @@ async function settlePassphrase(services: Services, cluster: NewCluster): Promis
   return true;
 }
 
-/** Asks with what was typed so far, secrets included: nothing of it is stored before all is answered. */
+/**
+ * Returns a loader that uses the answers so far, including secrets. Nothing is stored until all questions are answered.
+ */
 function optionsOf({ client, secrets }: Services): AskOptions {
   return async (draft, field, signal) => {
     const cluster = await resolveDraft(draft, (reference) =>
@@ -142,7 +144,7 @@ function optionsOf({ client, secrets }: Services): AskOptions {
   };
 }
 
-/** What is known of the keys that its backups will be encrypted for, before anything is written. */
+/** Shows warnings about the public keys before anything is written. Returns false if the user cancels. */
 async function agreesToKeys(services: Services, cluster: NewCluster): Promise<boolean> {
   const { publicKeys } = (cluster.entry.encryption ?? {}) as { publicKeys?: string[] };
   if (publicKeys === undefined) return true;
@@ -167,7 +169,7 @@ async function testConnection(services: Services, cluster: NewCluster): Promise<
   );
 }
 
-/** The entry as the file will have it, parsed by the rules of the file. */
+/** Parses the new entry exactly as it will be parsed from the configuration file. */
 function parseEntry(cluster: NewCluster) {
   const text = addToText('', cluster.name, cluster.entry);
   const parsed = parseConfig(text, cluster.file, { systems, defaultVault: dirname(cluster.file) });
@@ -188,7 +190,7 @@ function storedSecrets(cluster: NewCluster) {
 }
 
 function describe(status: ClusterStatus): string {
-  // What is run by somebody else has no servers to be led.
+  // A managed platform lists no servers, so a missing leader is normal.
   const leaderless = status.servers.length === 0 ? undefined : 'no leader';
   const facts = [
     status.title,

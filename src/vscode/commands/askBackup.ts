@@ -20,24 +20,24 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { answerText, askQuestion } from './askQuestion';
 
-/** What a backup is about, before anything was asked. */
+/** A requested backup, before any question is asked. */
 export interface BackupStart {
   entry: ClusterEntry;
   /** What is backed up: "prod", "stack shop of prod". */
   of: string;
-  /** Those that will do, the usual one first. */
+  /** The allowed modes, the default first. */
   modes: readonly BackupModeInfo[];
-  /** What is already chosen: the object or server that it was called on, or a label. */
+  /** Choices that are already made: the object or server that the command was run on, or a label. */
   choices?: BackupChoices;
 }
 
-/** A backup that was planned and agreed to. */
+/** A backup that was planned and confirmed. */
 export interface Agreed extends Required<BackupStart> {
   cluster: ResolvedCluster;
   /** "Back Up prod". */
   title: string;
   items: readonly PlanLine[];
-  /** The companion is backed up beside it. */
+  /** Whether the companion cluster is backed up too. */
   withCompanion: boolean;
 }
 
@@ -46,11 +46,11 @@ interface Row extends PickItem {
 }
 
 /**
- * One list that starts the backup with Enter and shows how it will be made: what is to be otherwise is picked from it.
- * Where the system says what a backup does to the cluster, it is asked after each change.
+ * Shows a quick pick with the backup's settings: Enter starts the backup, and selecting a setting changes it. If the
+ * system plans its backups, the plan is refreshed after each change.
  *
- * @param quick nothing is chosen: only what has to be known or answered is asked
- * @returns undefined when the person gives up
+ * @param quick skips the quick pick, and shows only warnings and required questions
+ * @returns undefined if the user cancels
  * @throws `editor.backupBlocked`
  */
 export async function askBackup(
@@ -106,7 +106,7 @@ export async function askBackup(
   const blocked = blockedText(entry.config.name, items);
   if (blocked !== undefined) throw editorErrors.backupBlocked({ message: blocked });
   for (const line of items) log.info(`${entry.config.name}: ${lineText(line)}`);
-  // What the plan said, and the person saw, is what is done.
+  // Use the server that the plan showed to the user.
   const placed = backupQuestions(capabilities, chosen, plan, { modes, fixed });
   const on = chosen.on ?? placed.find(({ answer }) => answer === 'on')?.value;
   const choices = defined({ ...chosen, on });
@@ -133,12 +133,12 @@ function titleOf({ entry, of }: BackupStart, mode: string | undefined): string {
   return `${isExport(entry, mode) ? 'Export' : 'Back Up'} ${of}`;
 }
 
-/** What only comes into the vault as an export is not called a backup. */
+/** Whether this mode only stores an export in the vault, which is not called a backup. */
 function isExport(entry: ClusterEntry, mode: string | undefined): boolean {
   return entry.definition.capabilities.exports !== undefined && !isHostedMode(entry, mode);
 }
 
-/** A button where one answer is what goes on. */
+/** Asks an unanswered question of the plan. A blocker with an action becomes a dialog with one button. */
 async function askOpen(
   { ui }: Services,
   title: string,

@@ -11,35 +11,38 @@ import type { Reach } from './askReached';
 import { SECRET, askEncryption, askOffered, askSetup, choiceKey, fieldsOf } from './askSetup';
 import type { AskOptions, Outcome, Draft } from './askSetup';
 
-/** What was answered about a new cluster: an entry for the file, and the secrets it refers to. */
+/** The result of the wizard: a configuration entry and the secrets that it refers to. */
 export interface NewCluster {
   name: string;
   system: SystemDefinition;
-  /** The entry's fields, secrets as references. */
+  /** The entry's fields, with secrets as references. */
   entry: Record<string, unknown>;
-  /** Secret values by reference name, to be stored once the address is settled. */
+  /** Secret values by reference name. They are stored once the address is final. */
   secrets: { field: string; name: string; value: string }[];
-  /** The file it goes to. */
+  /** The configuration file to add the entry to. */
   file: string;
 }
 
 export interface Asked {
   files: readonly TargetFile[];
-  /** Names that there are already. */
+  /** Cluster names that are already in use. */
   taken: readonly string[];
   options: AskOptions;
-  /** Tries whether a cluster is there, as soon as it is known where. */
+  /** Tests whether a cluster responds, as soon as its address is entered. */
   reach: Reach;
-  /** What this machine knows of. */
+  /** Clusters that were discovered on this machine. */
   found: readonly { system: SystemDefinition; cluster: FoundCluster }[];
 }
 
 export const TITLE = 'Add Cluster';
 
-/** The questions about a new cluster, one by one, with a way back at each; what was answered is there again. */
+/**
+ * Asks the questions about a new cluster one by one. Each step has a Back button, and earlier answers are filled in
+ * again.
+ */
 export class ClusterQuestions {
   readonly #history: Draft[] = [{ answers: {}, secrets: [] }];
-  /** All that was ever typed or picked, by what it answers. */
+  /** Everything that was typed or picked so far, by question. */
   readonly #said = new Map<string, string>();
 
   constructor(
@@ -47,7 +50,7 @@ export class ClusterQuestions {
     private readonly asked: Asked,
   ) {}
 
-  /** Asks what is still open; undefined when the person gives up. */
+  /** Asks the remaining questions. Returns undefined if the user cancels. */
   async ask(): Promise<NewCluster | undefined> {
     for (;;) {
       const draft = this.#history.at(-1);
@@ -66,18 +69,18 @@ export class ClusterQuestions {
     }
   }
 
-  /** The last answer is asked for again. */
+  /** Returns to the previous question. */
   back(): void {
     if (this.#history.length > 1) this.#history.pop();
   }
 
-  /** Where it has just been said where the cluster is, it is asked: what it says goes on with the draft. */
+  /** Probes the cluster once its address is entered, and adds the result to the draft. */
   async #try(draft: Draft): Promise<Draft | typeof BACK | undefined> {
     const { system } = draft;
     const isWhere = (system?.setup ?? []).find(({ kind }) => kind === 'choice' || kind === 'text');
     if (system === undefined || isWhere === undefined || !reaches(isWhere)) return draft;
     if (pending([isWhere], draft.answers) !== undefined) return draft;
-    // Certificates and a login come later, and the whole is tried at the end.
+    // Probe only once. Certificates and the login come later, and are tested at the end.
     if (draft.reached !== undefined) return draft;
     const fields = fieldsOf(draft);
     const step = { title: TITLE, step: this.#history.length, canGoBack: true };
@@ -86,7 +89,7 @@ export class ClusterQuestions {
     );
     if (reached === undefined || reached === BACK) return reached;
     const next = { ...draft, reached };
-    // In its place: the way back leads to the address.
+    // Replace the last step, so that Back leads to the address.
     this.#history.splice(-1, 1, next);
     return next;
   }
@@ -105,7 +108,7 @@ export class ClusterQuestions {
     const open = pending(system.setup ?? [], draft.answers);
     if (open?.kind === 'list') return askOffered(ui, step, draft, open, asked.options);
     if (open !== undefined) return askSetup(ui, step, draft, open, said);
-    // What never comes into a vault is not encrypted by us.
+    // Only backups that are stored in a vault need encryption settings.
     const { exports } = system.capabilities;
     if (system.format !== undefined && draft.answers.encryption === undefined) {
       return askEncryption(ui, step, draft, exports?.plural.toLowerCase() ?? 'backups', said);
@@ -185,7 +188,7 @@ function reaches(question: SetupQuestion): boolean {
   return 'reaches' in question && question.reaches;
 }
 
-/** The first question that has no answer yet; answers are kept under the question's own key. */
+/** Returns the first unanswered question. Answers are stored under the question's key. */
 function pending(
   questions: readonly SetupQuestion[],
   answers: Readonly<Record<string, unknown>>,
@@ -205,7 +208,7 @@ function pending(
   return undefined;
 }
 
-/** What is wrong with a name for a new cluster. */
+/** Returns why a name can't be used for a new cluster, or undefined if it can. */
 export function nameProblem(name: string, taken: readonly string[]): string | undefined {
   if (!CLUSTER_NAME_PATTERN.test(name)) {
     return 'Use up to 63 letters, digits, "_" and "-". Start with a letter or digit.';
@@ -241,7 +244,7 @@ interface TargetFile {
   file: string;
 }
 
-/** The files a cluster can be written to: the workspace's folders, then the user's own. */
+/** Lists the files that a cluster can be added to: those of the workspace folders, then the user's. */
 export function targetFiles(configFiles: readonly string[]): TargetFile[] {
   const folders = vscode.workspace.workspaceFolders ?? [];
   return configFiles.map((file) => {

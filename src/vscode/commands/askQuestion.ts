@@ -4,7 +4,10 @@ import { readSmallFile, whyUnreadable } from '../../vault/smallFile';
 import type { Services } from '../services';
 import type { Ui } from '../ui';
 
-/** A plan's question as the editor asks it: a list, a list with ticks, or a line to type in. Undefined: left as it is. */
+/**
+ * Asks a plan's question as a quick pick, a multi-select or an input box. Returns undefined to leave the answer
+ * unchanged.
+ */
 export async function askQuestion(
   ui: Ui,
   title: string,
@@ -23,7 +26,7 @@ export async function askQuestion(
     const held = value.split(',');
     const ticks = picks.map((pick) => ({ ...pick, picked: held.includes(pick.id) }));
     const ticked = await ui.pickMany(ticks, { title, placeHolder: prompt });
-    // None at all would be no answer.
+    // An empty selection is not a valid answer.
     return ticked === undefined || ticked.length === 0
       ? undefined
       : ticked.map(({ id }) => id).join();
@@ -33,20 +36,20 @@ export async function askQuestion(
   return (await ui.pick(ordered, { title, placeHolder: prompt, matchOnDetail: true }))?.id;
 }
 
-/** The answer that holds, in words. */
+/** Formats the current answer of a question. */
 export function answerText({ options = [], value = '', many }: PlanQuestion): string {
   const labelOf = (id: string) => options.find((option) => option.value === id)?.label ?? id;
   if (value === '') return options.length === 0 ? 'none' : '';
   return many ? value.split(',').map(labelOf).join(', ') : labelOf(value);
 }
 
-/** Bytes; more than any system takes for one secret. */
+/** Larger than any system allows for one secret. */
 const LIMIT = 1 << 20;
 
 /**
- * Asks for what a backup can't hold, e.g. a secret's content. It stays in memory.
+ * Asks for a value that a backup can't contain, such as the value of a secret. The value is kept in memory only.
  *
- * @returns base64; undefined when the person gave up, or was told why it can't be taken
+ * @returns base64, or undefined if the user cancels or the file can't be used (a warning is shown)
  */
 export async function askPayload(
   { ui }: Pick<Services, 'ui'>,

@@ -3,27 +3,26 @@ import { BACK } from '../ui';
 import type { Step, Ui } from '../ui';
 import type { DraftCluster } from './draftCluster';
 
-/** What came of asking whether a cluster is there. */
+/** The result of probing a cluster's address. */
 export interface Reached {
-  /** In a few words, for the next question: "found 1.8.7, dc1, healthy". */
+  /** A summary to show with the next question: "connected: 1.8.7, dc1, healthy". */
   text: string;
-  /** What could be its name. */
+  /** A suggested name for the cluster. */
   name?: string | undefined;
 }
 
-/** Asks a cluster of which no more is known than where it is. */
+/** Contacts a cluster using only its address. */
 export type Reach = (cluster: DraftCluster, signal: AbortSignal) => Promise<Reached>;
 
-/** Milliseconds that a person waits for an answer. */
 const PATIENCE = 10_000;
-/** It is there, and wants what is asked for next: certificates, a login. */
+/** Errors which show that the cluster responds, but needs what is asked next: certificates or a login. */
 const WANTS_MORE = /\.(tlsUntrusted|tlsName|tlsClientCertificate|denied|tokenUnknown|badLogin)$/;
 
 const CHANGE = { icon: 'edit', label: 'Change Address', id: 'change' };
 const AGAIN = { icon: 'refresh', label: 'Try Again', id: 'again' };
-/** What was typed just now need not be said: a list shows one line. */
+/** Removes the address that was just typed, because a quick pick shows only one line. */
 const KNOWN = /^Could not connect to .*: (?=.)/;
-/** What a draft is called in messages. */
+/** The placeholder name of a draft in error messages. */
 const UNNAMED = ' "new"';
 const GO_ON = {
   icon: 'arrow-right',
@@ -32,7 +31,7 @@ const GO_ON = {
   id: 'on',
 };
 
-/** Asks whether somebody is there, and where nobody is, what to do; `BACK` is back to the address. */
+/** Probes the address, and asks what to do if nothing responds. `BACK` returns to the address. */
 export async function askReached(
   ui: Ui,
   step: Step,

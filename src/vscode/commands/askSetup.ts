@@ -8,25 +8,25 @@ import type { Reached } from './askReached';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { PickItem } from '../pickRows';
 
-/** A draft with the answer, the way back, or nothing when the person gives up. */
+/** The draft with the new answer, `BACK`, or undefined if the user cancels. */
 export type Outcome = Draft | typeof BACK | undefined;
 
-/** What the cluster itself offers for a field, with the answers so far. */
+/** Loads the options for a field from the cluster, using the answers so far. */
 export type AskOptions = (
   draft: DraftCluster,
   field: string,
   signal: AbortSignal,
 ) => Promise<SetupOption[]>;
 
-/** Stands for a stored secret until the cluster's name is known. */
+/** A placeholder for a secret reference until the cluster's name is known. */
 export const SECRET = Symbol('secret');
 
-/** Choices are remembered beside the fields, and left out of the entry. */
+/** Returns the key of a choice among the answers. Keys that start with "?" are left out of the entry. */
 export function choiceKey({ title }: { title: string }): string {
   return `?${title}`;
 }
 
-/** Fields of the entry that are known so far, without secrets. */
+/** Returns the fields that are answered so far, without secrets. */
 export function fieldsOf({ answers }: Pick<Draft, 'answers'>): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(answers).filter(
@@ -35,7 +35,7 @@ export function fieldsOf({ answers }: Pick<Draft, 'answers'>): Record<string, un
   );
 }
 
-/** A question whose answers the cluster itself offers. */
+/** Asks a question whose options are loaded from the cluster. */
 export async function askOffered(
   ui: Ui,
   step: Step,
@@ -46,7 +46,7 @@ export async function askOffered(
   const { system } = draft;
   if (system === undefined) return undefined;
   const { field } = question;
-  // By the schema: what it takes without a value may be left out.
+  // A field is optional if its schema accepts undefined.
   const isOptional = z.safeParse(system.schema.shape[field] ?? z.never(), undefined).success;
   const secrets = Object.fromEntries(draft.secrets.map((secret) => [secret.field, secret.value]));
   const answer = await askList(ui, titled(step, question), question, isOptional, (signal) =>
@@ -56,7 +56,7 @@ export async function askOffered(
   return { ...draft, answers: { ...draft.answers, [field]: answer.value } };
 }
 
-/** @param said what was answered before: it is there again */
+/** @param previousAnswers used to fill in the answer again after Back */
 export async function askSetup(
   ui: Ui,
   step: Step,
@@ -107,7 +107,7 @@ export async function askSetup(
   return withSecret(keep({ [field]: SECRET }), field, answer);
 }
 
-/** @param kept what comes into the vault: "backups", or exports only */
+/** @param storedNoun what the vault stores: "backups", or the system's word for exports */
 export async function askEncryption(
   ui: Ui,
   step: Step,
@@ -178,19 +178,19 @@ function titled(step: Step, { title }: { title: string }): Step {
 export interface Draft {
   name?: string;
   system?: SystemDefinition;
-  /** Answers in order, so that going back takes the last one off. */
+  /** The answers, in the order in which they were given. */
   answers: Record<string, unknown>;
   secrets: { field: string; value: string }[];
   file?: string;
-  /** What could be its name. */
+  /** A suggested name for the cluster. */
   proposed?: string | undefined;
-  /** What was said when it was tried whether it is there. */
+  /** The result of probing the address. */
   reached?: Reached;
 }
 
 type ListQuestion = Extract<SetupQuestion, { kind: 'list' }>;
 
-/** What was picked: a value, several, or nothing, which leaves the field out. */
+/** One value, several, or undefined to leave the field out. */
 export type ListAnswer = { value: string | string[] | undefined };
 
 interface ListPick extends PickItem {
@@ -202,11 +202,9 @@ const AGAIN: ListPick = { icon: 'refresh', label: 'Try Again', act: 'again', alw
 const TYPE: ListPick = { icon: 'edit', label: 'Enter Manually…', act: 'type', alwaysShow: true };
 
 /**
- * A question whose answers the cluster itself offers: busy while it is asked, and where it can't be asked or offers
- * nothing, to be tried again or typed by hand.
+ * Shows a busy list while the options load. If loading fails or finds nothing, offers to retry or to type the value.
  *
- * @param isOptional the field may be left out
- * @param load asks the cluster, with the answers so far
+ * @param load loads the options from the cluster
  */
 async function askList(
   ui: Ui,
@@ -220,7 +218,7 @@ async function askList(
     if (offered === undefined || offered === BACK || 'value' in offered) return offered;
     if (offered.act === 'again') continue;
     const typed = await typeIt(ui, step, question);
-    // Back from typing is back to the list.
+    // Back from the input box returns to the list.
     if (typed !== BACK) return typed;
   }
 }
@@ -238,7 +236,7 @@ async function offer(
     : [];
   let options: SetupOption[];
   try {
-    // Shown busy meanwhile, and can be left at any time.
+    // The user can go back or cancel while the list loads.
     const loading = load(abort.signal);
     const left = await ui.busyStep(step, `${prompt} Loading…`, loading);
     if (left !== 'loaded') {

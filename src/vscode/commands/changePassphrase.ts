@@ -14,8 +14,8 @@ import { counted } from '../../text/figures';
 const ENCRYPT_AGAIN = 'Re-encrypt Backups';
 
 /**
- * *Change Passphrase…*: a new one for new backups. The former one is kept and opens the old ones, which can be encrypted
- * again.
+ * *Change Passphrase…*: sets the passphrase for new backups. The previous one is kept to open old backups, which can be
+ * re-encrypted.
  */
 export async function changePassphrase(
   services: Services,
@@ -66,7 +66,7 @@ function sharing(entries: readonly ClusterEntry[], need: SecretNeed): string[] {
   return entries.filter((one) => isShared(needOf(one), need)).map(({ config }) => config.name);
 }
 
-/** Old backups open with the former passphrase; who wants to be rid of it has them encrypted again. */
+/** Offers to re-encrypt the backups that still need a previous passphrase. */
 async function offerOld(services: Services, entry: ClusterEntry): Promise<void> {
   const { client, secrets, store, ui } = services;
   const { name, vault } = entry.config;

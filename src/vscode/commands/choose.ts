@@ -19,17 +19,17 @@ function needSome(items: readonly unknown[], message: string): void {
   if (items.length === 0) throw editorErrors.noItems({ message });
 }
 
-/** What a tree hands to a command; from the palette there is nothing. */
+/** The argument that a tree passes to a command. The palette passes none. */
 export interface ClusterArgument {
   entry?: ClusterEntry;
   backup?: Backup;
 }
 
 /**
- * The cluster a command was called on, or the one the person picks, also where there is only one: the editor sometimes calls
- * a command without the row whose menu it was in, and only the question shows that.
+ * Returns the cluster that a command was run on, or lets the user pick one. Asks even if there is only one cluster: VS
+ * Code sometimes omits the row of a context menu, and only the quick pick reveals that.
  *
- * @param can which clusters will do; all when left out
+ * @param clusterFilter the clusters to offer; all by default
  */
 export async function chooseCluster(
   services: Services,
@@ -59,10 +59,10 @@ export async function chooseCluster(
 }
 
 /**
- * A backup that was called on, or picked: the cluster first, then its backups, newest first.
+ * Returns the backup that a command was run on, or lets the user pick a cluster and then a backup, newest first.
  *
- * @param fits which backups will do; all when left out
- * @param can of which clusters; all when left out
+ * @param backupFilter the backups to offer; all by default
+ * @param clusterFilter the clusters to offer; all by default
  */
 export async function chooseBackup(
   services: Services,
@@ -72,7 +72,7 @@ export async function chooseBackup(
   can?: (entry: ClusterEntry) => boolean,
 ): Promise<{ entry: ClusterEntry; backup: Backup } | undefined> {
   if (argument?.entry !== undefined && argument.backup !== undefined) {
-    // The tree may be older than the vault: take what is there now.
+    // The tree may be out of date, so look the backup up again.
     return services.store.entryOfBackup(argument.backup.manifest.id);
   }
   const entry = await chooseCluster(services, argument, 'Select a cluster', can);
@@ -86,13 +86,11 @@ export async function chooseBackup(
   return picked && { entry, backup: picked.backup };
 }
 
-/** The kinds of a cluster's objects that a command can be called on. */
+/** Returns the kinds of objects that a command applies to. */
 export type KindsOf = (capabilities: Capabilities) => readonly string[];
 
 /**
- * An object of a cluster that was called on, or picked: the cluster first, then what it holds now.
- *
- * @param kindsOf those that will do
+ * Returns the object that a command was run on, or lets the user pick a cluster and then one of its current objects.
  */
 export async function chooseItem(
   services: Services,
@@ -121,23 +119,23 @@ export async function chooseItem(
   return picked && { entry, item: picked.item };
 }
 
-/** What the tree hands to a command that is called on a backup, wherever it lies. */
+/** The argument that the tree passes to a command for a backup in the vault or on a platform. */
 export type BackupArgument = ClusterArgument & { hosted?: HostedBackup | undefined };
 
-/** A backup of the vault, or one that the platform keeps. */
+/** A backup in the vault or on the platform. */
 export type ChosenBackup =
   | { entry: ClusterEntry; backup: Backup; hosted?: undefined }
   | { entry: ClusterEntry; hosted: HostedBackup; backup?: undefined };
 
-/** What of the platforms' backups will do; all when left out. */
+/** Selects the backups on a platform to offer; all by default. */
 export interface HostedFit {
   cluster?: (capabilities: Capabilities) => boolean;
   backup?: (backup: HostedBackup) => boolean;
 }
 
 /**
- * A backup that was called on or picked, of the vault or kept by the platform. The vault's are there at once; the
- * platform's come when it answers.
+ * Returns the backup that a command was run on, or lets the user pick one from the vault or the platform. The
+ * platform's backups are added to the list when they have loaded.
  */
 export async function chooseAnyBackup(
   services: Services,
@@ -165,7 +163,7 @@ export async function chooseAnyBackup(
   return (await services.ui.pick(stored, { placeHolder, ...MATCH_ALL }, kept))?.chosen;
 }
 
-/** A backup that a platform keeps, called on or picked: the cluster first, then what lies there now. */
+/** Returns the backup on a platform that a command was run on, or lets the user pick a cluster and then a backup. */
 export async function chooseHosted(
   services: Services,
   argument: BackupArgument | undefined,
@@ -187,7 +185,11 @@ function keepsFitting({ definition: { capabilities } }: ClusterEntry, fit: Hoste
   return capabilities.hosted !== undefined && fit.cluster?.(capabilities) !== false;
 }
 
-/** What the platform keeps now, as lines of a quick pick. @throws where it keeps nothing that fits, or can't be asked */
+/**
+ * Loads the platform's backups as quick pick items.
+ *
+ * @throws if none matches, or the request fails
+ */
 async function hostedPicks(services: Services, entry: ClusterEntry, fit: HostedFit) {
   await services.hosted.refresh(entry);
   const { backups = [], error } = services.hosted.of(entry);
@@ -209,7 +211,7 @@ async function hostedPicks(services: Services, entry: ClusterEntry, fit: HostedF
   });
 }
 
-/** A backup as a line of a quick pick. */
+/** Returns the quick pick item for a backup. */
 export function backupPick(backup: Backup): PickItem {
   const { sheet, label, facts, time } = backupRow(backup, new Date());
   const { icon, title } = sheet.verdict;

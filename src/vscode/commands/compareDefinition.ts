@@ -12,7 +12,7 @@ import { chooseBackup, chooseItem } from './choose';
 import { showBriefly, withStatus } from '../progress';
 import type { ClusterArgument } from './choose';
 
-/** *Compare with Live*: an object of the tree, in a backup that is chosen and on the cluster now. */
+/** *Compare with Live*: compares an object in a selected backup with its current state on the cluster. */
 export async function compareDefinition(
   services: Services,
   argument?: ClusterArgument & { item?: ContentsItem },
@@ -37,7 +37,7 @@ export async function compareDefinition(
   await compare(services, entry, item.id, backup.backup.path);
 }
 
-/** The same from an open archive: its own cluster is asked, or the one that the person picks. */
+/** Compares an object of an open backup with the backup's cluster, or with a cluster that the user picks. */
 export async function compareArchived(
   services: Services,
   { file: path, decryption }: Pick<BackupDocument, 'file' | 'decryption'>,
@@ -89,12 +89,12 @@ async function compare(
   }
 }
 
-/** What lies in the vault: a backup, or only an export. */
+/** Returns "backup", or the system's word for an export. */
 function wordOf({ definition }: ClusterEntry): string {
   return definition.capabilities.exports?.title.toLowerCase() ?? 'backup';
 }
 
-/** What is compared of an object: itself, or what is in it, e.g. a service of a stack. */
+/** Returns the object to compare: the object itself, or one of its children, such as a service of a stack. */
 async function comparable(
   { ui }: Services,
   { definition }: ClusterEntry,

@@ -44,7 +44,7 @@ export async function backUpItem(
   await backUp(services, { entry, of, modes, choices: { scope: { only: [selectorOf(item)] } } });
 }
 
-/** *Back Up Here*: on the server it was called on, where the system lets one be chosen. */
+/** *Back Up Here*: backs up from the selected server, if the system allows choosing one. */
 export async function backUpHere(
   services: Services,
   argument?: ClusterArgument & { item?: ContentsItem },
@@ -66,7 +66,9 @@ export async function backUpHere(
   await backUp(services, { entry, of, modes, choices: { on } });
 }
 
-/** An object as a scope names it: the id's name tells volumes of two nodes apart. */
+/**
+ * Returns the scope selector of an object. It uses the name in the ID, which distinguishes volumes on different nodes.
+ */
 export function selectorOf({ id, kind }: Pick<ContentsItem, 'id' | 'kind'>) {
   return { kind, name: id.slice(id.indexOf('/') + 1) };
 }
@@ -82,7 +84,7 @@ async function backUp(services: Services, asked: BackupStart): Promise<void> {
   const askCompanion = () => companionRun(services, start, companion, agreed.choices.label);
   const first = agreed.withCompanion ? await askCompanion() : undefined;
   if (agreed.withCompanion && first === undefined) return;
-  // Restored in this order, so backed up in it.
+  // The companion is restored first, so it is backed up first.
   if (first !== undefined) await runOrTell(services, first);
   const later = () =>
     runCommand(services, commands.createBackup, async () => {
@@ -92,7 +94,7 @@ async function backUp(services: Services, asked: BackupStart): Promise<void> {
   await runBackup(services, { ...agreed, companion: { title: companion.title, start: later } });
 }
 
-/** A backup of the companion, all of it in its usual mode; undefined when the person gives up. */
+/** Asks about a full backup of the companion in its default mode. Returns undefined if the user cancels. */
 async function companionRun(
   services: Services,
   { entry: of }: BackupStart,
@@ -107,7 +109,7 @@ async function companionRun(
   return askBackup(services, start, undefined, { quick: true });
 }
 
-/** One of two: that it failed is told, and the other is made all the same, unless it was cancelled. */
+/** Runs the first of two backups. A failure is shown but does not stop the second backup; a cancellation does. */
 async function runOrTell(services: Services, run: BackupRun): Promise<void> {
   try {
     await runBackup(services, run);
@@ -117,14 +119,14 @@ async function runOrTell(services: Services, run: BackupRun): Promise<void> {
   }
 }
 
-/** Called on a heading, what comes to stand under it; all else. */
+/** Limits the modes to those of the tree heading that the command was run on, if any. */
 function modesOf(argument: { kind?: string } | undefined): (mode: BackupModeInfo) => boolean {
   if (argument?.kind === 'hostedGroup') return ({ hosted }) => hosted === true;
   if (argument?.kind === 'backups') return ({ hosted }) => hosted !== true;
   return () => true;
 }
 
-/** What of a cluster its own backup leaves to another system of ours. */
+/** A second cluster that covers what this cluster's backup leaves out, such as the swarm under UCP. */
 interface Companion {
   definition: SystemDefinition;
   /** "Back Up the Swarm Too". */
@@ -139,10 +141,10 @@ function companionOf({ definition, config }: ClusterEntry): Companion | undefine
 }
 
 /**
- * The configured cluster that a companion is: of that system, at the same address. Where there is none, its entry is
- * written with a name that is asked for, beside the entry it goes with.
+ * Returns the configured cluster with the companion's system and address. If there is none, asks for a name and adds it
+ * to the same file as `entry`.
  *
- * @returns undefined when the person gives up
+ * @returns undefined if the user cancels
  */
 async function companionEntry(
   services: Services,
@@ -166,7 +168,7 @@ async function companionEntry(
   return store.entries.find(({ config }) => config.file === file && config.name === name);
 }
 
-/** One of the same file is preferred: two files may name the same engine. */
+/** Prefers a cluster from the same file, because two files may name the same engine. */
 function findCompanion(
   entries: readonly ClusterEntry[],
   { config: { file } }: Pick<ClusterEntry, 'config'>,
@@ -180,7 +182,10 @@ function findCompanion(
   return found.find(({ config }) => config.file === file) ?? found[0];
 }
 
-/** As the person wrote it for the cluster it goes with: relative paths stay relative, secrets references. */
+/**
+ * Builds the companion's entry from the unresolved text of the main cluster, so that relative paths and secret
+ * references are kept.
+ */
 async function entryText(
   file: string,
   of: string,

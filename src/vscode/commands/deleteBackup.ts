@@ -22,12 +22,12 @@ import type { BackupArgument, ChosenBackup } from './choose';
 interface Removal {
   entry: ClusterEntry;
   plans: RemovePlan[];
-  /** Set where its platform keeps some of them. */
+  /** Set if some of the backups are on the platform. */
   cluster?: ResolvedCluster;
 }
 
 /**
- * *Delete Backup…*: one, or all that are selected, of vaults and of platforms.
+ * *Delete Backup…*: deletes one backup or all selected ones, in vaults and on platforms.
  *
  * @throws `editor.deleteBlocked`
  */
@@ -73,13 +73,13 @@ function chooseOne(
   });
 }
 
-/** A selected row as what it is by now: the tree may be older than the vault. */
+/** Looks a selected row up again, because the tree may be out of date. */
 function known(services: Services, { entry, backup, hosted }: BackupArgument): ChosenBackup[] {
   if (backup !== undefined) return [services.store.entryOfBackup(backup.manifest.id)];
   return entry === undefined || hosted === undefined ? [] : [{ entry, hosted }];
 }
 
-/** What has to be known first: of those that the platform keeps it is asked. */
+/** Plans the deletion. For backups on a platform, the plan comes from the platform. */
 async function planned(
   services: Services,
   entry: ClusterEntry,
@@ -124,7 +124,7 @@ async function remove(services: Services, { entry, plans, cluster }: Removal): P
   }
 }
 
-/** Into the trash where the system has one. */
+/** Moves a file to the trash, or deletes it if there is no trash. */
 async function discard(path: string): Promise<void> {
   try {
     await vscode.workspace.fs.delete(vscode.Uri.file(path), { useTrash: true });

@@ -5,19 +5,19 @@ import type { SecretReference } from '../../core/config/secrets';
 import type { SystemDefinition } from '../../core/ports';
 import { changeConfigText } from '../configText';
 
-/** A cluster that is still being asked about. */
+/** A cluster whose wizard is not finished yet. */
 export interface DraftCluster {
   system: SystemDefinition;
-  /** Fields that were answered; a secret that was typed is no field. */
+  /** The answered fields, without typed secrets. */
   fields: Readonly<Record<string, unknown>>;
-  /** Values that were typed, by field. In memory only. */
+  /** Typed secrets by field. They are kept in memory only. */
   secrets: Readonly<Record<string, string>>;
 }
 
 /**
- * What operations take, of the answers so far: fields that are asked later are not there.
+ * Builds a cluster for operations from the answers so far. Fields that are asked later are missing.
  *
- * @param lookup what a reference stands for; undefined where it is not there
+ * @param lookup returns the value of a secret reference, or undefined if there is none
  */
 export async function resolveDraft(
   { system, fields, secrets }: DraftCluster,
@@ -36,14 +36,14 @@ export async function resolveDraft(
       connection: system.schema.partial().parse(fields),
       secrets: found,
     },
-    // Nothing is written: neither of them is used.
+    // Nothing is written, so the vault and the encryption are unused.
     vault: '',
     encryption: { kind: 'none' },
     decryption: {},
   };
 }
 
-/** A cluster's entry, and the file it goes to. */
+/** A cluster's entry, and the configuration file to add it to. */
 export interface NewEntry {
   file: string;
   name: string;
@@ -51,7 +51,7 @@ export interface NewEntry {
 }
 
 /**
- * Writes a cluster's entry into its configuration file; into the text that somebody is editing, where one is.
+ * Adds a cluster to its configuration file, or to the editor's text if the file is being edited.
  *
  * @throws `config.nameTaken`, `config.unreadable`, `config.notWritten`
  */

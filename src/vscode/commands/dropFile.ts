@@ -15,7 +15,7 @@ import { restoreFile } from './restoreBackup';
 
 const OPEN = 'Open';
 
-/** A file that was dropped on a cluster: restored from, or taken into the cluster's vault. */
+/** Handles a file that was dropped on a cluster: restores from it, or imports it into the cluster's vault. */
 export async function dropFile(
   services: Services,
   entry: ClusterEntry,
@@ -53,7 +53,7 @@ export async function dropFile(
   else if (picked?.id === 'take') await take(services, entry, path);
 }
 
-/** *Take Backup File into the Vault…*: the same without a mouse. */
+/** Imports a backup file into the vault of a cluster that the user picks. */
 export async function takeFile(services: Services, path: string): Promise<void> {
   const format = formatOfFile(path);
   const fits = ({ definition }: ClusterEntry) =>
@@ -82,7 +82,7 @@ async function mustFit(path: string, { config, definition }: ClusterEntry): Prom
   });
 }
 
-/** Copies it into the vault, where it is read at once; cancelled, nothing of it is there. */
+/** Copies the file into the vault and verifies it. Cancelling leaves nothing behind. */
 async function take(services: Services, entry: ClusterEntry, path: string): Promise<void> {
   const { name, system, vault } = entry.config;
   const file = basename(path);

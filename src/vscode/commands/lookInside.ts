@@ -29,18 +29,18 @@ import type { ClusterArgument } from './choose';
 import { openBackup } from './manageBackup';
 import { restoreBackup } from './restoreBackup';
 
-/** Things that are compared on one page. */
+/** The maximum number of differences in one comparison. */
 const COMPARED = 200;
-/** Things in one document. */
+/** The maximum number of objects in one exported document. */
 const SHARED = 5_000;
 const SHOW_SECRETS = 'Show Secrets';
 
-/** Contents that can be asked. */
+/** The browsable contents of a backup or a cluster. */
 export interface Inside {
-  /** The backup's file; a cluster has none. */
+  /** The backup's file. Undefined for a live cluster. */
   readonly file?: string;
   readonly name: string;
-  /** What opened it. */
+  /** The secrets that decrypted the backup. */
   readonly decryption: DecryptionSecrets;
   ask<T>(question: (session: number) => Promise<T>): Promise<T>;
 }
@@ -53,7 +53,7 @@ interface Opened extends Inside {
 const canLookInside = ({ definition }: ClusterEntry) =>
   definition.capabilities.inside !== undefined;
 
-/** *Look Inside…*: shows what is in a backup, where each thing is found, opened, compared and restored. */
+/** Opens a backup at its contents, where objects can be found, opened, compared and restored. */
 export async function lookInside(services: Services, argument?: ClusterArgument): Promise<void> {
   const question = 'Select a backup to browse';
   const chosen = await chooseBackup(services, argument, question, isPresent, canLookInside);
@@ -62,13 +62,13 @@ export async function lookInside(services: Services, argument?: ClusterArgument)
   (await import('../editors/backupPanel')).showContents(chosen.backup.path);
 }
 
-/** What else can be done with a thing, or a folder, of a backup that is open: the person is asked. */
+/** Shows the actions for an object or a folder of an open backup, and runs the selected one. */
 export async function chooseForThing(
   services: Services,
   inside: Inside,
   { path, isFolder }: { path: string; isFolder: boolean },
 ): Promise<void> {
-  // A file of nobody's can only be looked at.
+  // A file that belongs to no cluster can only be viewed.
   const of = inside.file === undefined ? undefined : backupAt(services.store, inside.file);
   const { live, restores } = of?.entry.definition.capabilities.inside ?? {};
   const selector = restores === true ? parseSelector(path) : undefined;
@@ -91,9 +91,10 @@ export async function chooseForThing(
 }
 
 /**
- * *Compare Backups…*: what differs between two backups, or a backup and the cluster now, in VS Code's own diff.
+ * *Compare Backups…*: shows the differences between two backups, or between a backup and the live cluster, in VS Code's
+ * diff editor.
  *
- * @param second the other one, of whatever cluster; asked for when left out
+ * @param second the other backup, of any cluster; the user picks one if it is omitted
  */
 export async function compareBackup(
   services: Services,
@@ -133,7 +134,7 @@ export async function compareBackup(
   }
 }
 
-/** The text of a thing whose document is shown again, e.g. after the window was opened anew. */
+/** Reads an object's text again for a document that VS Code reopens, for example after a window reload. */
 export async function readAgain(
   services: Services,
   { file, path, secrets }: Extract<DefinitionQuery, { of: 'thing' }>,
@@ -186,7 +187,7 @@ async function showDifferences(services: Services, [before, after]: [Opened, Ope
   }
 }
 
-/** Opens a thing as a read-only document. Its secrets are masked until the person asks for them. */
+/** Opens an object as a read-only document. Its secrets are masked until the user asks for them. */
 export async function openThing(
   services: Services,
   inside: Inside,
@@ -198,7 +199,7 @@ export async function openThing(
   const uri = await openText(thing.title, thing.query, thing.text);
   await vscode.window.showTextDocument(uri, { preview: true });
   if (!thing.isMasked) return;
-  // Not waited for: who does not want them says nothing.
+  // Not awaited, because the user may never answer.
   void services.ui
     .info(`Secrets in ${path} are masked.`, SHOW_SECRETS)
     .then((answer) =>
@@ -230,7 +231,7 @@ async function compareThing(
   }
 }
 
-/** All below a folder as a new document, which can be saved or sent. */
+/** Exports everything in a folder, without secrets, as a new JSON document. */
 async function shareFolder(
   { client, ui }: Services,
   inside: Inside,
@@ -250,7 +251,7 @@ async function shareFolder(
   }
 }
 
-/** The versions of a thing, the newest first; the one that is picked opens beside the one before it. */
+/** Lists the versions of an object, newest first, and compares the selected one with the version before it. */
 async function showHistory(
   { client, ui }: Services,
   { config: { vault, name: cluster }, backups }: ClusterEntry,
@@ -302,7 +303,7 @@ function versionWords({ change, after }: Version): string {
   return `${words[change]} after ${momentText(after.created, new Date())}`;
 }
 
-/** Undefined where there is no such thing. */
+/** Reads an object as text. Returns undefined if it does not exist. */
 async function read({ client }: Services, inside: Inside, path: string, secrets?: true) {
   try {
     const query = { path, secrets: secrets === true };
@@ -313,8 +314,8 @@ async function read({ client }: Services, inside: Inside, path: string, secrets?
     const { form, text } = layOut(Buffer.from(bytes));
     const of = { ...({ of: 'thing', path, form } as const), ...defined({ file, secrets }) };
     const title = `${path} (${name}${secrets === true ? ', with secrets' : ''})`;
-    // Of one name on both sides: else a comparison tells of a file that was renamed.
     const isMasked = masked === true;
+    // The URI has the same name on both sides, or the diff would show a renamed file.
     return { text, title, isMasked, query: of, uri: definitionUri(path, of) };
   } catch (error) {
     if (isClusterBackupError(error) && error.code === 'contents.notThere') return undefined;
@@ -322,7 +323,7 @@ async function read({ client }: Services, inside: Inside, path: string, secrets?
   }
 }
 
-/** Undefined if the backup is encrypted and the person gives up. */
+/** Returns undefined if the backup is encrypted and the user cancels. */
 async function openInside(
   services: Services,
   entry: ClusterEntry,

@@ -20,7 +20,7 @@ import type { BackupArgument, ClusterArgument } from './choose';
 import { showBriefly } from '../progress';
 import { notifyResult } from '../notifyResult';
 
-/** Opens a backup in the editor for its kind; of one that the platform keeps, all that is known of it. */
+/** Opens a backup in the editor for its format. A backup on a platform opens as a page of details. */
 export async function openBackup(services: Services, argument?: BackupArgument): Promise<void> {
   const chosen = await chooseAnyBackup(services, argument, 'Select a backup to open');
   if (chosen === undefined) return;
@@ -38,7 +38,7 @@ export async function openBackup(services: Services, argument?: BackupArgument):
   await vscode.commands.executeCommand('vscode.openWith', uri, editor);
 }
 
-/** Opens an export as the text it is. Its tab says that it is no backup. */
+/** Opens an export as text. The tab's title says that it is not a backup. */
 async function openExport(
   services: Services,
   { config, definition }: ClusterEntry,
@@ -52,7 +52,7 @@ async function openExport(
   await vscode.window.showTextDocument(uri, { preview: true });
 }
 
-/** Gives a backup another label, or none. */
+/** Changes or removes a backup's label. */
 export async function labelBackup(services: Services, argument?: ClusterArgument): Promise<void> {
   const chosen = await chooseBackup(services, argument, 'Select a backup to label');
   if (chosen === undefined) return;
@@ -73,7 +73,7 @@ export async function labelBackup(services: Services, argument?: ClusterArgument
   await services.store.refreshBackups();
 }
 
-/** Shows the file in the system's file manager, or in the editor's explorer where there is none. */
+/** Reveals the file in VS Code's Explorer if it is in the workspace, otherwise in the system's file manager. */
 export async function revealBackup(services: Services, argument?: ClusterArgument): Promise<void> {
   const chosen = await chooseBackup(services, argument, 'Select a backup to reveal its file');
   if (chosen === undefined) return;
@@ -95,7 +95,7 @@ export async function copyBackupPath(
   showBriefly('check', 'Path copied', 3);
 }
 
-/** Copies a backup's file to a place of one's choosing, checked on the way. */
+/** Copies a backup's file to a path that the user chooses, and verifies it while copying. */
 export async function exportBackup(services: Services, argument?: ClusterArgument): Promise<void> {
   const chosen = await chooseBackup(services, argument, 'Select a backup to export');
   if (chosen === undefined) return;
@@ -116,7 +116,7 @@ export async function exportBackup(services: Services, argument?: ClusterArgumen
   void services.ui.info(`Exported to ${target.fsPath}.${secret}`);
 }
 
-/** *Pin* and *Unpin*: a pinned backup is held for ever, whatever the policy says. */
+/** *Pin* and *Unpin*: no policy deletes a pinned backup. */
 export async function pinBackup(
   services: Services,
   argument: ClusterArgument | undefined,
@@ -146,7 +146,7 @@ export async function pinBackup(
   void services.ui.info(`Backup "${name}" of ${config.name} is no longer pinned.${goes}`);
 }
 
-/** *Fetch into the Vault*: copies a backup from the platform's side, checked and encrypted like any other. */
+/** Downloads a backup from the platform into the vault, where it is verified and encrypted like any other. */
 export async function fetchHosted(services: Services, argument?: BackupArgument): Promise<void> {
   const chosen = await chooseHosted(
     services,
@@ -190,7 +190,7 @@ export async function fetchHosted(services: Services, argument?: BackupArgument)
   });
 }
 
-/** Copies the id by which the platform knows a backup. */
+/** Copies the platform's ID of a backup to the clipboard. */
 export async function copyHostedId(services: Services, argument?: BackupArgument): Promise<void> {
   const chosen = await chooseHosted(services, argument, 'Select a backup to copy its ID');
   if (chosen === undefined) return;

@@ -11,7 +11,7 @@ import type { ProblemNode } from '../tree/nodes';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
 
-/** Opens the configuration file: that of the cluster or problem it was called on, else the one picked. */
+/** Opens the configuration file of the selected cluster or problem, or one that the user picks. */
 export async function openConfig(
   services: Services,
   argument?: ClusterArgument | ProblemNode,
@@ -35,7 +35,7 @@ export async function openConfig(
   await show(picked.file);
 }
 
-/** *Remove Cluster…*: takes its entry out of the configuration, and nothing else. */
+/** *Remove Cluster…*: removes the entry from the configuration. Backups and secrets are kept. */
 export async function removeCluster(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to remove');
   if (entry === undefined) return;
@@ -59,13 +59,13 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
   await services.store.reload();
   void services.ui.info(`Removed ${name} from the configuration.`, 'Undo').then(async (answer) => {
     if (answer === undefined) return;
-    // What was written meanwhile is not undone with it.
+    // Undo only if the file has not changed since, so that later edits are not lost.
     await changeConfigText(file, (text) => (text === after ? before : text));
     await services.store.reload();
   });
 }
 
-/** *Run Schedules in This Editor*, while it is open. */
+/** *Run Schedules in This Editor*: schedules run for as long as the editor is open. */
 export async function startSchedules({ ui }: Services): Promise<void> {
   await runSchedulesHere();
   void ui
@@ -79,7 +79,7 @@ export async function startSchedules({ ui }: Services): Promise<void> {
     });
 }
 
-/** Reads everything anew: the configuration, the vaults, each cluster's health. Also the retry of an error. */
+/** Reloads the configuration, the vaults and the health of each cluster. Also retries after an error. */
 export async function refreshClusters(
   services: Services,
   argument?: ClusterArgument,
@@ -92,7 +92,7 @@ export async function refreshClusters(
   }
 }
 
-/** Asks for every stored secret of a cluster, also those that are there: the way to change one. */
+/** Asks for every stored secret of a cluster, including those that are already set, so that they can be changed. */
 export async function enterSecrets(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to enter its secrets');
   if (entry === undefined) return;

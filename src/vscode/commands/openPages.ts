@@ -11,8 +11,8 @@ import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
 
 /**
- * Shows in the *Clusters* view what is wrong first of all: the cluster, or the very backup. Without one it was called on,
- * the cluster that stands worst; where all are well, one that has no policy.
+ * Reveals the most urgent problem in the *Clusters* view: a cluster or one of its backups. Without an argument, it
+ * selects the cluster with the worst status or, if all are fine, one without a policy.
  */
 export async function showState(services: Services, argument?: ClusterArgument): Promise<void> {
   const { store, standings, reveal, ui } = services;
@@ -38,13 +38,13 @@ export async function showState(services: Services, argument?: ClusterArgument):
 
 const RUN_HERE = 'Run in This Editor';
 
-/** *Edit Policy…*: when a cluster's backups are made, how long they are kept, how often they are checked. */
+/** *Edit Policy…*: opens the form for a cluster's schedules, retention and verification. */
 export async function editPolicy(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to edit its policy');
   if (entry !== undefined) await policyPanels.show(services, entry);
 }
 
-/** *Edit Retention on the Platform…*: how long a platform keeps its backups, shown and changed. */
+/** *Edit Retention on the Platform…*: opens the form for how long a platform keeps its backups. */
 export async function editRetention(services: Services, argument?: ClusterArgument): Promise<void> {
   const question = 'Select a cluster to edit its retention on the platform';
   const entry = await chooseCluster(services, argument, question, hasRetention);
@@ -61,7 +61,7 @@ function hasRetention({ definition }: ClusterEntry): boolean {
   return definition.capabilities.retention === true;
 }
 
-/** *Recover Cluster…*: the guided walk back from lost quorum, for systems that have one. */
+/** *Recover Cluster…*: opens the guided recovery from a lost quorum, if the system has one. */
 export async function recoverCluster(
   services: Services,
   argument?: ClusterArgument,

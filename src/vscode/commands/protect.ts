@@ -27,7 +27,7 @@ const canRehearse = (entry: ClusterEntry): boolean =>
   entry.definition.scratch !== undefined || isHosted(entry);
 const hasCopies = (entry: ClusterEntry): boolean => copyTargets(entry).length > 0;
 
-/** *Rehearse Restore…*: of a backup, or of a cluster's newest one. */
+/** *Rehearse Restore…*: rehearses the selected backup, or a cluster's newest one. */
 export async function rehearseRestore(
   services: Services,
   argument?: BackupArgument,
@@ -43,7 +43,7 @@ export async function rehearseRestore(
     await rehearseHosted(services, of, argument?.hosted);
     return;
   }
-  // Called on a cluster, its newest is meant; from the palette one is picked.
+  // On a cluster's row, use its newest good backup. From the palette, ask.
   const meant = argument?.backup ?? (argument?.entry && of.backups.find(isGood));
   const chosen = await chooseBackup(
     services,
@@ -78,7 +78,7 @@ export async function rehearseRestore(
   );
 }
 
-/** On the platform: into an environment of its own, after its plan was read; then that goes again, or is looked at. */
+/** Shows the plan, restores into a new environment on the platform, and offers to remove that environment. */
 async function rehearseHosted(
   services: Services,
   entry: ClusterEntry,
@@ -122,11 +122,13 @@ async function rehearseHosted(
   void services.ui.info(`${place} was removed.`);
 }
 
-/** *Update Backup Copies Now*: what is missing where the configuration wants copies. What fails is told at once. */
+/**
+ * *Update Backup Copies Now*: copies missing backups to the configured locations. Failures are shown as they happen.
+ */
 export async function copyBackupsNow(
   services: Services,
   argument?: ClusterArgument,
-  /** Only what fails is told. */
+  /** Shows failures only. */
   isQuiet = false,
 ): Promise<void> {
   const entry = await chooseCluster(
@@ -157,12 +159,12 @@ export async function copyBackupsNow(
   void services.ui.info(copiedText(entry, done));
 }
 
-/** After a backup by hand: nobody waits for it, and what fails is told. */
+/** Copies a manual backup in the background, and shows only failures. */
 export async function copyNewBackup(services: Services, entry: ClusterEntry): Promise<void> {
   if (hasCopies(entry)) await copyBackupsNow(services, { entry }, true);
 }
 
-/** *Save Recovery Sheet…*: of all clusters, or of one. */
+/** *Save Recovery Sheet…*: saves the sheet for one cluster or for all. */
 export async function saveRecoverySheet(
   services: Services,
   argument?: ClusterArgument,
@@ -171,7 +173,7 @@ export async function saveRecoverySheet(
   const file = await services.ui.saveFile({
     title: 'Save the recovery sheet',
     saveLabel: 'Save',
-    // Left to itself, the editor proposes the vault's own folder: what is needed when that is gone.
+    // By default VS Code would suggest the vault's folder, but the sheet is needed when that folder is lost.
     defaultUri: vscode.Uri.file(join(homedir(), 'cluster-backup-recovery.md')),
     filters: { Markdown: ['md'] },
   });
@@ -188,7 +190,7 @@ export async function saveRecoverySheet(
       : [];
   await writeFile(file.fsPath, recoverySheet(clusters, new Date(), missing), { mode: 0o600 });
   await rememberSheet(userFolders(env).state, clusters, new Date());
-  // The preview is an extension, which may be switched off.
+  // The Markdown preview is an extension, which may be disabled.
   await vscode.commands
     .executeCommand('markdown.showPreview', file)
     .then(undefined, () => vscode.window.showTextDocument(file));

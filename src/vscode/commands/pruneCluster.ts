@@ -23,13 +23,13 @@ import {
 } from '../../sheets/prune';
 import { bytesText, counted } from '../../text/figures';
 
-/** More rows than this nobody looks through: the whole plan is a document then. */
+/** Above this many backups, no quick pick is shown; the plan can be read as a document. */
 const PICKED_AT_MOST = 500;
 const SHOW_PLAN = 'Show Plan';
 
 /**
- * *Prune…*: what the policy lets go of, shown first, and deleted once that is confirmed: in the vault, or on the side on
- * which the policy's mode keeps the backups.
+ * *Prune…*: shows the backups that the policy would delete, and deletes them after confirmation. The policy's mode
+ * decides whether they are in the vault or on the platform.
  */
 export async function pruneCluster(services: Services, argument?: ClusterArgument): Promise<void> {
   const { ui } = services;
@@ -79,7 +79,7 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
     void ui.info(prunedText(name, await runOperation(services, `Prune ${name}`, 'prune', params)));
   } catch (error) {
     if (!isCancellation(error)) throw error;
-    // Some may have gone by then.
+    // Some backups may already be deleted.
     void ui.warn(toErrorInfo(error).message);
   } finally {
     if (onPlatform) {
@@ -89,7 +89,7 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
   }
 }
 
-/** Says why the policy deletes nothing, and offers the settings that decide. */
+/** Explains why the policy deletes nothing, and offers the relevant settings. */
 async function explainNoPrune({ ui }: Services, entry: ClusterEntry): Promise<void> {
   const { definition, config } = entry;
   const offer = async (text: string, button: string, command: string) => {

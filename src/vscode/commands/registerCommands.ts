@@ -10,7 +10,7 @@ import type { ProblemNode } from '../tree/nodes';
 import { FOCUSED } from '../tree/focusedRows';
 import type { BackupArgument, ClusterArgument } from './choose';
 
-/** @param selected all rows, where several are selected and the command was called on one of them */
+/** @param selected all selected rows, if the command was run on a multiple selection */
 type Handler = (
   services: Services,
   argument: unknown,
@@ -28,7 +28,7 @@ const activity =
   (services, argument) =>
     run(services, argument as ActivityNode | undefined);
 
-/** A snapshot file by its address: from the explorer's menu, the editor's title, or chosen. */
+/** Wraps a command that takes a backup file: from the Explorer's menu, the editor's title bar, or a file dialog. */
 const file =
   (run: (services: Services, path: string) => Promise<unknown>): Handler =>
   async (services, argument) => {
@@ -48,7 +48,9 @@ const inside = () => import('./lookInside');
 const protect = () => import('./protect');
 const activities = () => import('./activities');
 
-/** One row a command, its code loaded when it is first called; the type makes a missing one an error. */
+/**
+ * The handler of each command. Its code is loaded on first use, and the type makes a missing command a compile error.
+ */
 const table: Record<CommandId, Handler> = {
   [commands.addCluster]: async (s) => (await import('./addCluster')).addCluster(s),
   [commands.removeCluster]: cluster(async (s, a) => (await configure()).removeCluster(s, a)),
@@ -133,7 +135,7 @@ const table: Record<CommandId, Handler> = {
   },
 };
 
-/** Commands that only look, and may run in a workspace that is not trusted. */
+/** Read-only commands, which may run in an untrusted workspace. */
 const untrusted = new Set<CommandId>([commands.showLog, commands.showActivityLog]);
 
 export function registerCommands(services: Services): vscode.Disposable {
@@ -149,12 +151,15 @@ export function registerCommands(services: Services): vscode.Disposable {
   return vscode.Disposable.from(...registrations);
 }
 
-/** The editor hands over one row alone as well, and other menus other things. */
+/**
+ * Returns the rows of a multiple selection. VS Code also passes a single row here, and other menus pass unrelated
+ * values.
+ */
 function rowsOf(selected: unknown): readonly unknown[] {
   return Array.isArray(selected) && selected.length > 1 ? selected : [];
 }
 
-/** What is known of secrets only by the operations and the editor's memory. */
+/** Lets the secret store try passphrases on backups, and checks whether VS Code stores secrets permanently. */
 function prepareSecrets({ client, context, log, secrets }: Services): void {
   secrets.tryPassphrase = async (of, decryption) => {
     const tried = await client.call('tryPassphrases', { ...of, decryption, newest: true });

@@ -27,19 +27,22 @@ import type { BackupArgument } from './choose';
 
 interface ChosenSource {
   ref: SourceRef;
-  /** Its path, or what the platform calls it. */
+  /** The file's path, or the backup's name on the platform. */
   name: string;
   configured: DecryptionSecrets;
 }
 
 interface RestoreOptions {
-  /** Ends after the plan. */
+  /** Stops after showing the plan. */
   dryRun: boolean;
-  /** What is chosen to begin with, e.g. one stack. */
+  /** The initial choices, such as one stack. */
   choices?: RestoreChoices;
 }
 
-/** *Restore…*: choose, plan, confirm, safety backup, restore, check. `dryRun` ends after the plan. */
+/**
+ * *Restore…*: chooses a backup, plans, confirms, makes a safety backup, restores and checks. `dryRun` stops after the
+ * plan.
+ */
 export async function restoreBackup(
   services: Services,
   argument: BackupArgument | undefined,
@@ -54,7 +57,11 @@ export async function restoreBackup(
   if (source !== undefined) await restoreFrom(services, entry, source, options);
 }
 
-/** *Restore…* of any file. @param into the cluster; asked for when left out */
+/**
+ * Restores from any file.
+ *
+ * @param into the cluster; the user picks one if it is omitted
+ */
 export async function restoreFile(
   services: Services,
   path: string,
@@ -113,12 +120,12 @@ async function restoreFrom(
   for (;;) {
     const confirmed = await page.decision();
     if (confirmed === undefined) return;
-    // What failed, was not confirmed or is not complete can be chosen on and done by a second run.
+    // After a failed, declined or incomplete restore, the user can change the choices and run it again.
     if ((await carryOut(services, entry, target, confirmed, page)) === 'over') return;
   }
 }
 
-/** Asks once more, restores the very plan that was shown, and tells how it went. */
+/** Asks for confirmation, restores exactly the plan that was shown, and reports the result. */
 async function carryOut(
   services: Services,
   entry: ClusterEntry,
@@ -155,7 +162,7 @@ async function carryOut(
     // The page does not offer to repeat a restore of a whole cluster.
     if (!isHosted(plan) && plan.changes === undefined) throw error;
     if (kind === 'failed') void tellError(services, commands.restoreBackup, info);
-    // Cancelled here, the platform may go on: that has to be known also where the page was closed.
+    // The platform may continue after a cancellation, so warn even if the page was closed.
     else if (isHosted(plan)) void services.ui.warn(message);
     return 'again';
   } finally {
@@ -164,7 +171,7 @@ async function carryOut(
   }
 }
 
-/** One that the platform keeps and restores itself. */
+/** Chooses a backup that the platform stores and restores itself. */
 async function chooseHostedSource(
   services: Services,
   argument: BackupArgument,
@@ -213,7 +220,7 @@ async function chooseSource(
   return uri && { ref: { kind: 'file', path: uri.fsPath }, name: uri.fsPath, configured };
 }
 
-/** Undefined: the person gave up. An empty answer checks with the token in use. */
+/** Returns undefined if the user cancels. With an empty answer, the check uses the current token. */
 async function askCheckSecret(
   services: Services,
   plan: AnyPlan,

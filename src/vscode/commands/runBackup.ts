@@ -19,15 +19,15 @@ import type { ClusterEntry } from '../../app/clusterEntry';
 const OPEN = 'Open';
 const IS_NEW = 'Use as New Passphrase';
 
-/** A backup of which everything was asked. */
+/** A backup that is ready to run. */
 export interface BackupRun extends Agreed {
   /** The user has confirmed a passphrase that does not open the newest backup. */
   isNewPassphrase?: boolean;
-  /** Offered once it is done. */
+  /** Offered when the backup is done. */
   companion?: { title: string; start: () => Promise<unknown> } | undefined;
 }
 
-/** Backs up with progress and a cancel that cancels, and tells how it went. */
+/** Runs a backup with cancellable progress, and reports the result. */
 export async function runBackup(services: Services, run: BackupRun): Promise<void> {
   const { entry, cluster, choices, items } = run;
   const { mode, scope, on } = choices;
@@ -55,7 +55,7 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
     await runBackup(services, { ...run, isNewPassphrase: true });
     return;
   } finally {
-    // One that failed, or that the platform goes on with, lies there too.
+    // The platform also lists backups that failed or are still running.
     if (isHosted) void services.hosted.refresh(entry);
     void services.store.refreshHealth(entry);
   }
@@ -64,7 +64,7 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
     return;
   }
   tellBackup(services, run, made.backup, took());
-  // In a notification of its own: the backup is done.
+  // Copying gets its own notification, because the backup is already done.
   void runCommand(services, commands.copyBackups, async () =>
     (await import('./protect')).copyNewBackup(services, entry),
   );
@@ -72,7 +72,7 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
 
 function tellBackup(services: Services, run: BackupRun, backup: Backup, took: string): void {
   const { entry, of, companion, items } = run;
-  // Where it was warned, the companion was offered with the warning.
+  // If there was a warning, its dialog already offered the companion.
   const offered = companion !== undefined && !warns(items) ? [companion.title] : [];
   const sheet = newBackupSheet(backedUp(of, entry.definition.capabilities), backup, took);
   void notifyResult(services.ui, sheet, OPEN, ...offered).then(async (answer) => {
@@ -99,10 +99,10 @@ function tellHosted(
 }
 
 /**
- * Asks before a backup goes where a vault is known to have been and is not: its share may not be mounted.
+ * Asks before backing up to a vault that existed before and is missing now, because its share may not be mounted.
  *
- * @returns true where a vault is to begin there; undefined where nothing had to be asked
- * @throws `core.cancelled` where the person does not want that
+ * @returns true to create a new vault, or undefined if the vault is not missing
+ * @throws `core.cancelled` if the user declines
  */
 export async function newVaultFor(
   { ui }: { ui: Pick<Ui, 'confirm'> },

@@ -12,7 +12,7 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { chooseBackup } from './choose';
 import type { ClusterArgument } from './choose';
 
-/** *Verify*: reads the backup to its end and keeps the result in its manifest. */
+/** *Verify*: reads the whole backup and stores the result in its manifest. */
 export async function verifyBackup(
   services: Services,
   argument?: ClusterArgument,
@@ -27,7 +27,7 @@ export async function verifyBackup(
   return result;
 }
 
-/** One after the other; those that are not whole are told one by one. */
+/** Verifies the backups in turn. Each damaged or incomplete backup gets its own notification. */
 export async function verifyBackups(
   services: Services,
   selected: readonly ClusterArgument[],
@@ -63,9 +63,9 @@ async function verifyStored(
 }
 
 /**
- * As `verifyBackup`, for a file by its path; a backup of a vault keeps the result.
+ * Like `verifyBackup`, for a file path. The result is stored if the file is a backup in a vault.
  *
- * @param given what already opened the file
+ * @param knownSecrets the secrets that already decrypted the file
  */
 export async function verifyFile(
   services: Services,

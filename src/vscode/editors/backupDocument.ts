@@ -21,37 +21,37 @@ import type { Services } from '../services';
 import { backupName } from '../tree/backupItem';
 import { showBriefly } from '../progress';
 
-/** Rows that are asked for at first, and each time more are wanted. */
+/** The number of rows in the first page, and in each later page. */
 const FIRST_ROWS = 200;
 const MORE_ROWS = 500;
 
 /**
- * A backup's file that is open, whatever system's it is, apart from the panels that show it: where its reading stands, what
- * happens to it on the disk, what can be done with it, what is inside.
+ * An open backup file of any system, independent of the panels that show it. Tracks the reading state and changes on
+ * disk, and provides the file's actions and contents.
  */
 export class BackupDocument implements vscode.CustomDocument, Inside {
   #page: Omit<FilePage, 'name'> = { state: { kind: 'reading' }, file: 'same' };
-  /** Of the file when it was read. */
+  /** The file's size and modification time when it was read. */
   #stamp: string | undefined;
   #decryption: DecryptionSecrets | undefined;
   #reading: AbortController | undefined;
-  /** The session in which its contents are open, or will be. */
+  /** The contents session, which may still be opening. */
   #contents: Promise<number> | undefined;
   #opening: AbortController | undefined;
   #finding: AbortController | undefined;
   #isDisposed = false;
   readonly #watcher: vscode.FileSystemWatcher;
   readonly #messages = new vscode.EventEmitter<FileReply>();
-  /** Messages for its pages. */
+  /** Fires with each message for the document's pages. */
   readonly onMessage = this.#messages.event;
 
-  /** @param assumed id of the format that it is read as where neither its bytes nor its name tell */
+  /** @param fallbackFormat the ID of the format to use if neither the file's bytes nor its name identify one */
   constructor(
     readonly uri: vscode.Uri,
     private readonly services: Services,
     private readonly assumed: string,
   ) {
-    // The folder, not the name: a name may contain characters that have a meaning in a pattern.
+    // Watch the folder, because a file name may contain glob characters.
     const pattern = new vscode.RelativePattern(vscode.Uri.joinPath(uri, '..'), '*');
     this.#watcher = vscode.workspace.createFileSystemWatcher(pattern);
     for (const event of ['onDidChange', 'onDidCreate', 'onDidDelete'] as const) {
@@ -67,13 +67,13 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     return this.uri.fsPath;
   }
 
-  /** A backup's name in the tree, else the file's own. */
+  /** The backup's name in the tree, or else the file name. */
   get name(): string {
     const known = backupAt(this.services.store, this.file);
     return known === undefined ? basename(this.file) : backupName(known.backup);
   }
 
-  /** What opened the file. */
+  /** The secrets that decrypted the file. */
   get decryption(): DecryptionSecrets {
     return this.#decryption ?? {};
   }
@@ -82,7 +82,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     return { type: 'state', name: this.name, ...this.#page };
   }
 
-  /** Reads the file from its beginning; what came before is let go. Never rejects: the state tells. */
+  /** Reads the file from the start and discards earlier results. Never rejects: errors become part of the state. */
   async read(decryption?: DecryptionSecrets): Promise<void> {
     this.#release();
     const reading = (this.#reading = new AbortController());
@@ -108,14 +108,14 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     if (this.#reading === reading) this.#reading = undefined;
   }
 
-  /** Stops what is being read; the page offers to begin again. */
+  /** Cancels all reading. The page then offers to start again. */
   cancel(): void {
     this.#reading?.abort();
     this.#opening?.abort();
     this.#finding?.abort();
   }
 
-  /** Asks for what opens the file until it opens or the person gives up. */
+  /** Asks for the passphrase or key until the file opens or the user cancels. */
   async unlock(): Promise<void> {
     while (this.#page.state.kind === 'locked' && !this.#isDisposed) {
       const { by, wrong } = this.#page.state;
@@ -155,7 +155,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     await this[action]().finally(() => this.#update({ busy: false }));
   }
 
-  /** A page of a folder, or of what was found in it; a search that still runs ends. */
+  /** Returns a page of a folder's entries or search results. Cancels a search that is still running. */
   async rows({ folder, text, sort, from, files }: RowsQuery): Promise<ContentsRows> {
     this.#finding?.abort();
     const { client } = this.services;
@@ -175,8 +175,8 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
   }
 
   /**
-   * Asks about what is inside. The file is read for that when first asked; and once more when its process has ended
-   * meanwhile, as it does when it has rested for a while.
+   * Runs a query on the contents session. The session opens on first use, and again if its process has exited, which
+   * happens after some idle time.
    */
   async ask<T>(question: (session: number) => Promise<T>): Promise<T> {
     await this.#checkFile();
@@ -218,7 +218,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     return contents;
   }
 
-  /** The pages are told how far it is, as long as it goes on. */
+  /** Returns options that forward progress to the pages until the call is aborted. */
   #callOptions(signal: AbortSignal): CallOptions {
     return {
       signal,
@@ -254,7 +254,7 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     if (!this.#isDisposed) this.#messages.fire(this.shown);
   }
 
-  /** Watchers also report changes that were none, and miss those on a share. */
+  /** Checks the file itself, because watchers report false changes and miss changes on a share. */
   async #checkFile(): Promise<void> {
     const stamp = await stampOf(this.file);
     const file = stamp === undefined ? 'deleted' : stamp === this.#stamp ? 'same' : 'changed';
@@ -266,19 +266,19 @@ export class BackupDocument implements vscode.CustomDocument, Inside {
     this.#reading = undefined;
     const contents = this.#contents;
     this.#contents = undefined;
-    // Gone already with its process, as may be.
+    // The session may already have ended with its process.
     contents
       ?.then((session) => this.services.client.call('contentsClose', { session }))
       .catch(() => undefined);
   }
 }
 
-/** An error without what is only for the log. */
+/** Removes the details that are only for the log. */
 function shownError({ code, category, message, next }: ErrorInfo): ShownError {
   return { code, category, message, next };
 }
 
-/** Differs between two versions of a file; undefined if the file is gone. */
+/** Returns a value that changes when the file does, or undefined if the file is missing. */
 async function stampOf(path: string): Promise<string | undefined> {
   const info = await stat(path).catch(() => undefined);
   return info && `${info.size} ${info.mtimeMs}`;

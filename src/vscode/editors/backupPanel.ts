@@ -7,22 +7,22 @@ import { runCommand } from '../run';
 import type { Services } from '../services';
 import type { BackupDocument } from './backupDocument';
 
-/** The file whose contents the person wants to see, until its page is there to lead to them. */
+/** The file whose contents should be revealed as soon as its page is ready. */
 let wanted: string | undefined;
 const asked = new vscode.EventEmitter<void>();
 
-/** Leads whoever looks at the page of a file to its contents. */
+/** Reveals the contents on a file's page. */
 export function showContents(path: string): void {
   wanted = path;
   asked.fire();
 }
 
-/** Loaded when something is done, not before the page is there. */
+/** Loaded on first use, so that it does not delay the page. */
 const inside = () => import('../commands/lookInside');
 
 /**
- * Ties a page to its document: what the document tells goes to the page, what the page asks to the document. While the
- * page is hidden it does not run; it asks for everything anew when it comes back.
+ * Passes messages between a page and its document. A hidden page does not run, and requests the state again when it
+ * becomes visible.
  */
 export function connectPanel(
   document: BackupDocument,

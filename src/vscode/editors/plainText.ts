@@ -3,14 +3,14 @@ import * as vscode from 'vscode';
 import { open } from '../../vault/patient';
 import type { Ui } from '../ui';
 
-/** Enough to tell a text from what we read. */
+/** Enough bytes to distinguish a text file from a backup. */
 const HEAD_BYTES = 4096;
 const ASSOCIATIONS = 'workbench.editorAssociations';
 const ALWAYS = 'Always Open as Text';
 
 /**
- * Whether a file is a text of somebody else's: test runners name what they compare with `.snap`, too. A message of OpenPGP
- * in ASCII is ours.
+ * Whether a file is unrelated text: test runners also name their files `.snap`. An ASCII-armored OpenPGP message counts
+ * as a backup.
  */
 export async function isPlainText(uri: vscode.Uri): Promise<boolean> {
   if (uri.scheme !== 'file') return false;
@@ -28,7 +28,7 @@ export async function isPlainText(uri: vscode.Uri): Promise<boolean> {
   }
 }
 
-/** Opens it in the text editor instead, and offers to do so at once from now on, in changes of such files as well. */
+/** Opens the file in the text editor instead, and offers to always do so for such files, including in diffs. */
 export async function openAsText(
   uri: vscode.Uri,
   panel: vscode.WebviewPanel,

@@ -5,12 +5,12 @@ import { pageHtml, pageOptions } from '../panels/webviewPage';
 import type { Services } from '../services';
 import type { BackupDocument } from './backupDocument';
 
-/** What package.json says of this extension's editors. */
+/** The part of package.json that declares the custom editors. */
 interface Manifest {
   contributes: { customEditors: { viewType: string }[] };
 }
 
-/** The editor of backups: one for all, under the names that files are known by. */
+/** Registers the same backup editor for every view type in package.json. */
 export function registerEditors(services: Services): vscode.Disposable {
   const options = {
     supportsMultipleEditorsPerDocument: true,
@@ -36,7 +36,7 @@ function editorFor(
       const { editors, usualFormat } = await import('../../systems/formats');
       const assumed = editors.get(viewType) ?? usualFormat;
       const document = new BackupDocument(uri, services, assumed);
-      // Not waited for: the page shows how far it is, and can cancel it.
+      // Not awaited: the page shows the progress and can cancel.
       void document.read();
       return document;
     },
@@ -52,7 +52,10 @@ function editorFor(
   };
 }
 
-/** Takes a text of somebody else's to the text editor; a backup that has become a text is damaged, and the page says so. */
+/**
+ * Sends unrelated text files to the text editor. A vault's backup that contains text is damaged, so it stays in the
+ * backup editor.
+ */
 async function handOn(
   { store, ui }: Services,
   uri: vscode.Uri,

@@ -1,7 +1,7 @@
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 
-/** The panels of a kind that are open, one a cluster. */
+/** The open panels of one type, at most one for each cluster. */
 export class ClusterPanels<Panel extends { show(entry: ClusterEntry): Promise<void> }> {
   readonly #open = new Map<string, Panel>();
 
@@ -9,7 +9,7 @@ export class ClusterPanels<Panel extends { show(entry: ClusterEntry): Promise<vo
     private readonly make: (services: Services, entry: ClusterEntry, onClose: () => void) => Panel,
   ) {}
 
-  /** Shows a cluster's panel, the one there is or a new one; resolves when what it shows has been read or could not be. */
+  /** Reveals or creates a cluster's panel. Resolves when its data has loaded or failed to load. */
   async show(services: Services, entry: ClusterEntry): Promise<Panel> {
     let panel = this.#open.get(entry.key);
     if (panel === undefined) {

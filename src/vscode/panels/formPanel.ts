@@ -23,7 +23,7 @@ export interface Change {
 /** The form for a cluster's policy and for a platform's retention: a change is planned, reviewed, and only then saved. */
 export abstract class FormPanel {
   protected readonly page: ShownPage<ShownPolicy>;
-  /** For the current step. */
+  /** Cancels the current step. */
   protected abort = new AbortController();
   #change: Change | undefined;
   #reviews = 0;

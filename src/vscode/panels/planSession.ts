@@ -5,16 +5,16 @@ import { toErrorInfo } from '../../core/errors';
 import type { RestoreChoices } from '../../core/model';
 import type { AnyPlan } from '../../core/plan';
 
-/** Base64, by the id of the change. In memory only, and never shown. */
+/** Secret values as base64, by the ID of the change. They are kept in memory only, and never shown. */
 type Payloads = Record<string, string>;
 
-/** What a person confirmed: the plan that they saw, and the payloads it was made with. */
+/** The plan that the user saw and confirmed, and the secret values that it was made with. */
 export interface ConfirmedPlan {
   plan: AnyPlan;
   payloads: Payloads;
 }
 
-/** Plans the same source and cluster once more. `known` spares reading the backup again. */
+/** Plans the same source and cluster again. `known` avoids reading the backup again. */
 export type Replan = (
   wish: PlanWish & { payloads: Payloads; known: AnyPlan },
   signal: AbortSignal,
@@ -24,11 +24,11 @@ export type Replan = (
 const DEBOUNCE_MS = 300;
 
 /**
- * One plan on a page while its choices change: plans anew when they have come to rest, drops answers that another
- * choice has overtaken, and hands out for a restore only what the page showed as planned.
+ * The state of a restore plan page. Replans shortly after the choices change, discards outdated results, and confirms
+ * only the plan that the page showed.
  */
 export class PlanSession {
-  /** What the page is sent. Payloads are not in it. */
+  /** The state that is sent to the page. It contains no secret values. */
   shown: ShownPlan;
   #payloads: Payloads = {};
   #running: AbortController | undefined;
@@ -42,31 +42,42 @@ export class PlanSession {
     this.shown = { ...first, edit: 0, state: 'planned', choices: first.plan.choices ?? {} };
   }
 
-  /** The person chose otherwise. @param edit of the page */
+  /**
+   * Applies new choices.
+   *
+   * @param edit the page's edit number
+   */
   choose(choices: RestoreChoices, edit: number, safetyBackup = this.shown.safetyBackup): void {
     if (this.#open) void this.#plan({ choices, safetyBackup }, edit);
   }
 
-  /** The person gave what the backup can't hold, or took it back (undefined). @param payload base64 */
+  /**
+   * Sets or removes a secret value that the backup can't contain.
+   *
+   * @param secretValue base64, or undefined to remove the value
+   */
   give(id: string, payload: string | undefined): void {
     if (!this.#open) return;
     this.#payloads = defined({ ...this.#payloads, [id]: payload }) as Payloads;
     void this.#plan(this.shown);
   }
 
-  /** Plans the same choices once more: after a failure to plan, or after a restore that is not complete. */
+  /** Plans the same choices again, after planning failed or a restore was incomplete. */
   replan(): void {
     const kind = this.shown.outcome?.kind ?? 'failed';
     if (!this.#ended && (kind === 'failed' || kind === 'cancelled')) void this.#plan(this.shown);
   }
 
-  /** Waits for *Restore…*. Undefined when the page was closed or shows another plan; for a dry run, at once. */
+  /**
+   * Waits until the user selects *Restore…*. Resolves to undefined if the page is closed or shows another plan, and
+   * immediately for a dry run.
+   */
   decision(): Promise<ConfirmedPlan | undefined> {
     if (this.shown.dryRun || this.#ended) return Promise.resolve(undefined);
     return new Promise((resolve) => (this.#decide = resolve));
   }
 
-  /** What is to be restored; undefined when the page showed something else, or it is not possible. */
+  /** Returns the plan to restore, or undefined if the page showed another plan or the restore is not possible. */
   confirm(edit: number): ConfirmedPlan | undefined {
     const { plan, state, dryRun } = this.shown;
     const isCurrent = this.#open && state === 'planned' && edit === this.shown.edit;
@@ -78,12 +89,12 @@ export class PlanSession {
     return confirmed;
   }
 
-  /** @param outcome undefined if the person did not confirm, and can go on choosing */
+  /** @param outcome undefined if the user did not confirm and can keep choosing */
   setOutcome(outcome: PlanOutcome | undefined): void {
     this.#show({ outcome });
   }
 
-  /** Plans no more and forgets the payloads. */
+  /** Stops planning and discards the secret values. */
   end(): void {
     this.#ended = true;
     this.#running?.abort();
@@ -91,7 +102,7 @@ export class PlanSession {
     this.#decide?.();
   }
 
-  /** The person's turn. */
+  /** Whether the user can change the choices. */
   get #open(): boolean {
     return !this.#ended && this.shown.outcome === undefined;
   }

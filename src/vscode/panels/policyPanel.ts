@@ -121,7 +121,7 @@ export class PolicyPanel extends FormPanel {
     };
   }
 
-  /** Another window, the agent or a person changed the file or the vault. */
+  /** Reloads after another window, the agent or the user changed the file or the vault. */
   #changedOutside(changed: ClusterEntry | undefined): void {
     const { key } = this.entry;
     if (changed !== undefined && changed.key !== key) return;
@@ -133,7 +133,7 @@ export class PolicyPanel extends FormPanel {
     }, REST_MS);
   }
 
-  /** Undefined if they can't be read. Never asks for a secret. */
+  /** Returns undefined if the backups can't be read. Never asks for a secret. */
   async #backups(): Promise<NamedBackup[] | undefined> {
     const { store, client, secrets, log } = this.services;
     const { config, backups, vaultError } = this.entry;

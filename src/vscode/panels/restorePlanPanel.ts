@@ -12,10 +12,10 @@ import { openPage } from './webviewPage';
 /** How a plan is shown, and what can be done with it. */
 export interface PlanPageOptions {
   dryRun: boolean;
-  /** Whether a safety backup is wanted, also where this plan can have none; as planned when left out. */
+  /** Whether the user wants a safety backup, even if this plan can't have one. Defaults to the plan's value. */
   safetyBackup?: boolean;
   replan: Replan;
-  /** Asks for what the backup can't hold; base64, undefined when the person gives up. */
+  /** Asks for a value that the backup can't contain. Returns base64, or undefined if the user cancels. */
   askPayload?: (
     asked: { id: string; title: string },
     from: 'file' | 'text',
@@ -24,14 +24,14 @@ export interface PlanPageOptions {
   planOther?: (only: ItemSelector[]) => void;
 }
 
-/** One panel a cluster: a new plan takes the place of the former. */
+/** One panel for each cluster: a new plan replaces the previous one. */
 const pages = new Map<
   string,
   PlanPageOptions & { panel: vscode.WebviewPanel; session: PlanSession }
 >();
 let series = 0;
 
-/** Shows what a restore would do. The panel stays open, so that the plan can be read while it is carried out. */
+/** Shows what a restore would do. The panel stays open, so that the plan can be read during the restore. */
 export function showRestorePlan(
   { context }: Pick<Services, 'context'>,
   plan: AnyPlan,
@@ -80,7 +80,7 @@ export function shownOnPage(cluster: string): ShownPlan | undefined {
   return pages.get(cluster)?.session.shown;
 }
 
-/** Lost while the page is hidden: it asks with `ready` when it comes back. */
+/** A hidden page loses messages, and sends `ready` when it becomes visible again. */
 function post(cluster: string): void {
   void pages.get(cluster)?.panel.webview.postMessage({ shown: shownOnPage(cluster) });
 }

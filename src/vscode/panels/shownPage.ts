@@ -6,33 +6,33 @@ import { openPage } from './webviewPage';
 import type { Screen } from './webviewPage';
 import type { Sheet } from '../../core/sheet';
 
-/** What pages tell whatever they are about: what goes on, and what came of it where it failed. */
+/** The state that all pages share: the running operation, and its error if it failed. */
 export interface Going {
   busy?: unknown;
   problem?: ProblemShown;
 }
 
-/** What the page `sheet` sends: `ready`, `answer`, or the ID of an action. */
+/** A message from the `sheet` page: `ready`, `answer`, or the ID of an action. */
 export interface SheetRequest {
   type: string;
   on?: string;
   value?: string | boolean;
 }
 
-/** A page that is told as a whole what to show, again with each change of it. */
+/** A page that receives its complete state after every change. */
 export class ShownPage<Shown extends Going> {
   readonly #panel: vscode.WebviewPanel;
   #shown: Shown;
   #isClosed = false;
 
   /**
-   * Opens it.
+   * Opens the page.
    *
-   * @param options.about begins what the log has of it: "Policy of prod"
-   * @param options.shown what it shows at first
-   * @param options.sheet what the page is sent instead of `shown`
-   * @param options.once what came of the last thing that went on: not told any more when the next begins
-   * @param options.receive what the page asks for, unparsed
+   * @param options.logPrefix starts its log lines: "Policy of prod"
+   * @param options.shown the initial state
+   * @param options.sheet converts the state to the sheet that is sent instead
+   * @param options.transientKeys results of the last operation, which are cleared when the next one starts
+   * @param options.receive handles the page's unvalidated requests
    */
   constructor(
     private readonly services: Pick<Services, 'context' | 'log'>,
@@ -71,7 +71,7 @@ export class ShownPage<Shown extends Going> {
     this.#panel.reveal();
   }
 
-  /** Runs with the page told what goes on, and tells it what failed. Never throws. */
+  /** Shows the page as busy during `run`, and shows the error if it fails. Never throws. */
   async during(busy: NonNullable<Shown['busy']>, run: () => Promise<void>): Promise<void> {
     this.leave('problem', ...this.options.once);
     this.#shown = { ...this.#shown, busy };
@@ -101,7 +101,7 @@ export class ShownPage<Shown extends Going> {
     this.post();
   }
 
-  /** Without telling the page: what comes next does. */
+  /** Removes keys from the state. The page is updated by the next `post`. */
   leave(...keys: (keyof Shown)[]): void {
     const left = Object.entries(this.#shown).filter(([key]) => !keys.includes(key as keyof Shown));
     this.#shown = Object.fromEntries(left) as unknown as Shown;
@@ -110,7 +110,7 @@ export class ShownPage<Shown extends Going> {
   post(): void {
     if (this.#isClosed) return;
     const { screen: type, sheet } = this.options;
-    // Lost while the page is hidden: it asks with `ready` when it comes back.
+    // A hidden page loses messages, and sends `ready` when it becomes visible again.
     void this.#panel.webview.postMessage({ type, shown: sheet?.(this.#shown) ?? this.#shown });
   }
 }

@@ -9,7 +9,7 @@ function folder(extension: vscode.Uri): vscode.Uri {
   return vscode.Uri.joinPath(extension, 'dist', 'webview');
 }
 
-/** What every page of ours may do: run its own script, read its own folder, nothing else. */
+/** Allows a page only to run its own script and to read its own folder. */
 export function pageOptions(extension: vscode.Uri): vscode.WebviewOptions {
   return {
     enableScripts: true,
@@ -20,7 +20,7 @@ export function pageOptions(extension: vscode.Uri): vscode.WebviewOptions {
 }
 
 /**
- * Opens a panel with a screen. Listen to it at once: the page speaks first.
+ * Opens a panel with a screen. Add the message listener immediately, because the page sends the first message.
  *
  * @param title for the tab, and for screen readers
  */
@@ -41,7 +41,7 @@ export function openPage(
 }
 
 /**
- * The page that loads a screen. Holds no data: that comes by message once the script has said it is ready.
+ * Returns the HTML that loads a screen. It contains no data, which is sent by message once the script is ready.
  *
  * @param title for screen readers
  */

@@ -6,26 +6,26 @@ import type { SecretStore } from '../secretStorage';
 import type { ClusterEntry, ClusterStore } from './clusterStore';
 import { Observable } from './observable';
 
-/** What is known of something a cluster is asked for. */
+/** The state of a request to a cluster. */
 export interface Asked {
   asking: boolean;
-  /** Why it could not be asked. */
+  /** Why the last request failed. */
   error?: ErrorInfo;
-  /** When it answered last: milliseconds since 1970. */
+  /** The time of the last response, in milliseconds since 1970. */
   answered?: number;
 }
 
 interface Known<T> {
-  /** What was said last is kept when it could not be asked again. */
+  /** The last response is kept if a later request fails. */
   state: Asked & Partial<T>;
-  /** Ids of the rows of the tree that show it and are open. */
+  /** The IDs of the expanded tree rows that show this data. */
   open: Set<string>;
   running?: Promise<void> | undefined;
 }
 
 /**
- * Something that clusters are asked for when a row of the tree that shows it is opened, and again whenever their
- * health is asked; never while none is open.
+ * Caches data that is loaded from a cluster when a tree row is expanded, and again after each health check. Nothing is
+ * loaded while no such row is expanded.
  */
 export class AskedStore<T extends object> extends Observable<ClusterEntry> {
   readonly #known = new Map<string, Known<T>>();
@@ -45,7 +45,7 @@ export class AskedStore<T extends object> extends Observable<ClusterEntry> {
     return this.#of(entry).state;
   }
 
-  /** A row is open: what it shows is kept up to date from now on. */
+  /** Registers an expanded row, whose data is then kept up to date. */
   open(entry: ClusterEntry, row: string): void {
     const known = this.#of(entry);
     known.open.add(row);
@@ -56,7 +56,7 @@ export class AskedStore<T extends object> extends Observable<ClusterEntry> {
     this.#of(entry).open.delete(row);
   }
 
-  /** Asks the cluster. Never rejects; joins a question that is under way. */
+  /** Loads the data, or joins a request that is already running. Never rejects. */
   refresh(entry: ClusterEntry): Promise<void> {
     const known = this.#of(entry);
     known.running ??= this.#ask(entry, known).finally(() => (known.running = undefined));
@@ -79,7 +79,7 @@ export class AskedStore<T extends object> extends Observable<ClusterEntry> {
   }
 
   #of({ key, config }: ClusterEntry): Known<T> {
-    // Another address is another cluster, whatever its name.
+    // A cluster with the same name and another address is a different cluster.
     const id = `${key}#${JSON.stringify(config.connection)}`;
     let known = this.#known.get(id);
     if (known === undefined) {

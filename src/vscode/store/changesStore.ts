@@ -6,25 +6,24 @@ import type { DecryptionSecrets } from '../../core/ports';
 import type { ClusterEntry } from './clusterStore';
 import { Observable } from './observable';
 
-/** Backups of a cluster that are compared: the newest, as long as they are read in a moment. */
+/** Only the newest backups are compared, and only if they are small enough to read quickly. */
 const NEWEST = 10;
 const MOST_BYTES = 32_000_000;
-/** Comparisons that are remembered. */
 const KEPT = 1_000;
 const KEY = 'changes';
 
 type Pair = readonly [after: Backup, before: Backup];
 
 /**
- * How each backup differs from the one before it, for the tree. Worked out in a process of its own once somebody looks at
- * the backups, and remembered: neither of the two will change.
+ * The differences between each backup and the one before it, for the tree. They are computed in a separate process when
+ * the backups are shown, and cached because backups never change.
  */
 export class ChangesStore extends Observable<ClusterEntry> {
   readonly #running = new Map<string, { stop: AbortController; done: Promise<void> }>();
-  /** What could not be compared is not tried again in this window. */
+  /** Failed comparisons are not retried in this window. */
   readonly #tried = new Set<string>();
 
-  /** @param decryptionOf what opens a cluster's backups; nobody is asked */
+  /** @param decryptionOf returns a cluster's decryption secrets without prompting */
   constructor(
     private readonly client: Pick<OperationsClient, 'call'>,
     private readonly memory: vscode.Memento,
@@ -35,13 +34,13 @@ export class ChangesStore extends Observable<ClusterEntry> {
     this.subscriptions.push({ dispose: () => this.keep([]) });
   }
 
-  /** Undefined where that is not known, or not yet. */
+  /** Returns undefined if the backup has not been compared. */
   of(entry: ClusterEntry, { manifest: { id } }: Backup): Differences | undefined {
     const pair = pairsOf(entry).find(([after]) => after.manifest.id === id);
     return pair && this.#known[nameOf(pair)];
   }
 
-  /** Somebody looks at a cluster's backups. */
+  /** Starts the missing comparisons when a cluster's backups are shown. */
   open(entry: ClusterEntry): void {
     const pairs = pairsOf(entry);
     const isNew = (pair: Pair) =>
@@ -55,7 +54,7 @@ export class ChangesStore extends Observable<ClusterEntry> {
     this.#running.set(entry.key, { stop, done });
   }
 
-  /** These clusters are left: what is compared of others is for nobody. Resolves when that has ended. */
+  /** Cancels the comparisons of all other clusters, and resolves when they have stopped. */
   async keep(entries: readonly ClusterEntry[]): Promise<void> {
     const others = [...this.#running].filter(
       ([key]) => !entries.some((entry) => entry.key === key),
@@ -94,7 +93,7 @@ export class ChangesStore extends Observable<ClusterEntry> {
   }
 }
 
-/** Each of the newest backups with the one before it, where both hold all of the cluster. */
+/** Pairs each of the newest backups with the one before it. Partial and incomplete backups are left out. */
 function pairsOf({ backups, definition }: ClusterEntry): Pair[] {
   if (definition.capabilities.inside === undefined) return [];
   const comparable = backups

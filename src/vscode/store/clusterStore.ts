@@ -19,39 +19,40 @@ import type { FolderWatch } from '../../vault/watch';
 
 export type { ClusterEntry } from '../../app/clusterEntry';
 
-/** What is needed only once the configuration is read: it would make the editor's start slower. */
+/** Loaded when the configuration is first read, so that it does not slow down activation. */
 const late = () => import('./storeParts');
 
-/** How long a change in a vault waits for the end of a running operation (ms). */
+/** How long a change in a vault waits for a running operation to end. */
 const OPERATION_END_MS = 2_000;
 
 export type StoreState = 'loading' | 'empty' | 'untrusted' | 'ready';
 
 /**
- * The clusters of all configuration files, their health and their backups. It changes first, the views
- * listen. Nothing is read while the workspace is not trusted.
+ * The clusters of all configuration files, with their health and backups. The views listen to it. Nothing is read in an
+ * untrusted workspace.
+ *
  * Fires with the entry that changed, or undefined for all.
  */
 export class ClusterStore extends Observable<ClusterEntry | undefined> {
   readonly #checked = new vscode.EventEmitter<ClusterEntry>();
-  /** Fires with each cluster whose health was asked, whatever it said. */
+  /** Fires after each health check, whatever its result. */
   readonly onDidCheck = this.#checked.event;
   readonly folders: UserFolders;
   #entries: ClusterEntry[] = [];
   #problems: FileProblem[] = [];
   #state: StoreState = 'loading';
   #isSeen = false;
-  /** By their folder: each vault is opened once, and watched. */
+  /** The open vaults and their watchers, by folder. */
   readonly #vaults = new Map<string, { vault: FolderVault; watcher: FolderWatch }>();
   #loading: Promise<void> | undefined;
-  /** One that begins when the one that runs has ended; all who ask meanwhile share it. */
+  /** The reload that starts after the running one. All callers in the meantime share it. */
   #next: Promise<void> | undefined;
   #listings = 0;
   #operations = 0;
-  /** Which listing an entry's backups are from. */
+  /** The number of the listing that each entry's backups came from. */
   readonly #listedBy = new WeakMap<ClusterEntry, number>();
 
-  /** Of the configuration files: there once they are read. */
+  /** The watchers of the configuration files, created on the first load. */
   #watchers: vscode.Disposable | undefined;
 
   constructor(
@@ -85,25 +86,25 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     return this.#problems;
   }
 
-  /** Configuration files that count here: those of the workspace's folders, then the user's own. */
+  /** Returns the configuration files of the workspace folders, then the user's. */
   configFiles(): string[] {
     return configFiles(this.folders.configFile);
   }
 
-  /** Somebody looks at the clusters: from now on they are asked how they are, and none is before. */
+  /** Called when the clusters are first shown. No health is checked before that. */
   seen(): void {
     if (this.#isSeen) return;
     this.#isSeen = true;
     void this.refreshHealth();
   }
 
-  /** Reads the configuration anew, as it is when this is called or later, then backups; health in the background. */
+  /** Reloads the configuration as of this call or later, then the backups. Health is checked in the background. */
   reload(): Promise<void> {
     if (this.#loading === undefined) {
       this.#loading = this.#load().finally(() => (this.#loading = undefined));
       return this.#loading;
     }
-    // What is being read may be older than what the caller has just written.
+    // The running load may have read the file before the caller wrote it.
     this.#next ??= this.#loading
       .catch(() => undefined)
       .then(() => {
@@ -142,7 +143,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     if (this.#isSeen) void this.refreshHealth();
   }
 
-  /** Lists the backups when an operation has ended, however it ends. */
+  /** Refreshes the backups after an operation, whether or not it succeeds. */
   async listAfter<T>(operation: Promise<T>): Promise<T> {
     this.#operations += 1;
     try {
@@ -152,19 +153,19 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     }
   }
 
-  /** Lists the backups of every vault anew. */
+  /** Lists the backups of every vault again. */
   async refreshBackups(): Promise<void> {
     await Promise.all([...this.#vaults.values()].map(({ watcher }) => watcher.beforeListing()));
     const listing = ++this.#listings;
     const entries = this.#entries;
     await Promise.all(entries.map((entry) => this.#list(entry, listing)));
-    // The configuration was read anew meanwhile: the entries are others now, maybe with lists from before.
+    // The configuration was reloaded meanwhile, and its new entries may have outdated lists.
     if (entries !== this.#entries) return this.refreshBackups();
-    // Each by itself: while a whole tree is drawn anew, what is called on a row reaches nobody.
+    // Fire for each entry: while the whole tree is redrawn, commands on its rows are lost.
     for (const entry of this.#entries) this.changed.fire(entry);
   }
 
-  /** @param listing one that was begun later and was faster is not overwritten with what was there before it */
+  /** @param listing a sequence number, so that a slow listing does not overwrite a newer one */
   async #list(entry: ClusterEntry, listing: number): Promise<void> {
     const isNewest = (): boolean => {
       if ((this.#listedBy.get(entry) ?? 0) > listing) return false;
@@ -210,13 +211,13 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     }
   }
 
-  /** Asks clusters how they are; all, or one. Never asks the person for a secret. */
+  /** Checks the health of one cluster or all. Never prompts for a secret. */
   async refreshHealth(only?: ClusterEntry): Promise<void> {
     const targets = only === undefined ? this.#entries : [only];
     await Promise.all(
       targets.map(async (entry) => {
         const health = await this.#healthOf(entry);
-        // The configuration may have been read anew meanwhile: the answer belongs to the row that is shown.
+        // The configuration may have been reloaded meanwhile, so update the current entry.
         const shown = this.#entries.find((other) => isSameCluster(other, entry)) ?? entry;
         shown.health = health;
         this.changed.fire(shown);
@@ -237,7 +238,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     }
   }
 
-  /** A cluster with its secrets, looked up as the caller wants. */
+  /** Returns a cluster with its secrets, which come from `lookup`. */
   async resolve(entry: ClusterEntry, lookup: SecretLookup): Promise<ResolvedCluster> {
     const { resolveCluster } = await late();
     return resolveCluster(entry.config, entry.definition, lookup);
@@ -262,7 +263,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     }
   }
 
-  /** The entry that a backup belongs to. */
+  /** Returns a backup and its cluster by the backup's ID. */
   entryOfBackup(id: string): { entry: ClusterEntry; backup: Backup } {
     for (const entry of this.#entries) {
       const backup = entry.backups.find((b) => b.manifest.id === id);
@@ -277,7 +278,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     // Most likely the operation made this change, and is about to list the vault.
     if (this.#operations > 0) await delay(OPERATION_END_MS);
     if ((isUnlisted || hasFailed) && listings === this.#listings) await this.refreshBackups();
-    // A file that is still being copied in is looked at once it rests.
+    // Wait until changes stop, because a file may still be being copied in.
     clearTimeout(this.timer);
     this.timer = setTimeout(() => void this.#tidyVaults(), 3_000);
   }

@@ -5,16 +5,16 @@ import type { ClusterConfig, ConfigProblem } from '../../core/config/parse';
 import { toErrorInfo } from '../../core/errors';
 import { pathKey } from '../../core/paths';
 
-/** Loaded late by whoever reads one. */
+/** Passed in by the caller, which loads them lazily. */
 type Parts = Pick<typeof import('./storeParts'), 'readConfigFile' | 'systems'>;
 
-/** What is wrong in a configuration file, and in which. */
+/** A configuration problem, and the file that it is in. */
 export type FileProblem = ConfigProblem & { file: string };
 
 /**
- * Configuration files that count here: those of the workspace's folders, then the user's own.
+ * Returns the configuration files of the workspace folders, then the user's.
  *
- * @param own absolute
+ * @param userFile an absolute path
  */
 export function configFiles(own: string): string[] {
   const folders = vscode.workspace.workspaceFolders ?? [];
@@ -22,14 +22,14 @@ export function configFiles(own: string): string[] {
     ...folders.filter((f) => f.uri.scheme === 'file').map((f) => join(f.uri.fsPath, CONFIG_FILE)),
     own,
   ];
-  // The folder of one's own configuration may be open as well.
+  // The folder of the user's file may also be a workspace folder.
   return [...new Map(files.map((file) => [pathKey(file), file])).values()];
 }
 
 /**
- * Tells when one of them was made, changed or taken away.
+ * Calls `onChange` when a configuration file is created, changed or deleted.
  *
- * @param own absolute
+ * @param userFile an absolute path
  */
 export function watchConfigFiles(own: string, onChange: () => void): vscode.Disposable[] {
   const patterns = [
@@ -48,9 +48,9 @@ export function watchConfigFiles(own: string, onChange: () => void): vscode.Disp
 }
 
 /**
- * The clusters of these files, and what is wrong in them. One that can't be read is a problem as well.
+ * Reads the clusters and problems of these files. An unreadable file is reported as a problem.
  *
- * @param vault absolute; for clusters that name none
+ * @param defaultVault the absolute path for clusters that name no vault
  */
 export async function readClusters(
   files: readonly string[],

@@ -12,7 +12,9 @@ import { withStatus } from '../progress';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../../app/clusterEntry';
 
-/** In the project: a name that says whose it is, out of the way of its own folders. */
+/**
+ * The vault's folder in a project. The name identifies this extension and does not clash with the project's folders.
+ */
 const FOLDER = '.cluster-backup';
 
 interface Place extends PickItem {
@@ -20,11 +22,11 @@ interface Place extends PickItem {
 }
 
 /**
- * Asks where the backups of a cluster are to be stored that names no vault, if the default one is deleted when the
- * container that this runs in is rebuilt. The answer is written into the configuration, so that it is asked once.
+ * Asks where to store a cluster's backups if it uses the default vault and a rebuild of the container would delete that
+ * vault. The answer is written to the configuration, so it is asked only once.
  *
- * @param isDeleted tells it of a folder
- * @returns the cluster as it is configured now
+ * @param isDeleted whether a rebuild deletes a folder
+ * @returns the cluster with its updated configuration
  * @throws `core.cancelled`
  */
 export async function keepOutsideContainer(
@@ -85,7 +87,7 @@ async function placesFor(
   ];
 }
 
-/** Makes the vault, and moves what the old one has of the cluster. */
+/** Creates the vault, and moves the cluster's existing backups into it. */
 async function begin(
   { log }: Pick<Services, 'log'>,
   { config, backups }: ClusterEntry,
@@ -100,7 +102,10 @@ async function begin(
   );
 }
 
-/** As a person would write it: the configuration may be used on other machines, too. */
+/**
+ * Returns a path relative to the file or the home folder if possible, because the configuration may be used on other
+ * machines.
+ */
 function pathFor(file: string, folder: string): string {
   if (isInside(dirname(file), folder)) return `./${relative(dirname(file), folder)}`;
   const home = homeFolder();

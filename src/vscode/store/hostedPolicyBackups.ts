@@ -8,8 +8,8 @@ import type { SecretStore } from '../secretStorage';
 import { Observable } from './observable';
 
 /**
- * Backups that lie with the platforms, as a policy sees them: asked for with each look at the cluster's health, and only
- * where a policy says when they are made.
+ * The backups on platforms, in the form that policies use. They are loaded after each health check, only for clusters
+ * whose policy applies to the platform.
  */
 export class HostedPolicyBackups extends Observable<ClusterEntry> {
   readonly #known = new WeakMap<ClusterEntry, readonly PolicyBackup[]>();
@@ -26,7 +26,7 @@ export class HostedPolicyBackups extends Observable<ClusterEntry> {
     this.subscriptions.push(services.store.onDidCheck((entry) => this.#ask(entry)));
   }
 
-  /** Undefined where the platform was not asked, or did not answer yet. */
+  /** Returns undefined until the platform has responded. */
   of(entry: ClusterEntry): readonly PolicyBackup[] | undefined {
     return this.#known.get(entry);
   }
@@ -41,7 +41,7 @@ export class HostedPolicyBackups extends Observable<ClusterEntry> {
       const { mode } = policy;
       this.#known.set(entry, await client.call('policyBackups', { cluster, mode }));
     } catch (error) {
-      // What was said last counts on: a platform that does not answer shows as such.
+      // Keep the last list. An unreachable platform is already shown as such.
       log.debug(`Backups of ${name} for its policy: ${toErrorInfo(error).message}`);
     }
     this.changed.fire(entry);

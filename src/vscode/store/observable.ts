@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
 
-/** The base of stores and views: an event, and the subscriptions and timers that end with it. */
+/** The base class of stores and views: a change event, and the subscriptions and timers that are disposed with it. */
 export class Observable<Change = void> implements vscode.Disposable {
   protected readonly changed = new vscode.EventEmitter<Change>();
   readonly onDidChange = this.changed.event;
@@ -8,7 +8,7 @@ export class Observable<Change = void> implements vscode.Disposable {
   /** For work that was postponed. */
   protected timer: NodeJS.Timeout | undefined;
 
-  /** Ages and due times change although nothing else does. */
+  /** For ages and due times, which change without any event. */
   protected everyMinute(run: () => void): void {
     const timer = setInterval(run, 60_000).unref();
     this.subscriptions.push({ dispose: () => clearInterval(timer) });

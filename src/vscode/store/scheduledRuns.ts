@@ -1,12 +1,12 @@
 import type { Activity, ActivityStore } from '../../core/operations/activity';
 import { Observable } from './observable';
 
-/** A run writes its progress often; the journal is not read anew for each line. */
+/** A run writes its progress often, so the activity log is read at most once in this time. */
 const REST_MS = 1_000;
 
 /**
- * The last scheduled backup of each cluster, as the journal tells it: whoever ran it, in whatever window.
- * Fires when a run starts or ends.
+ * The scheduled backups of each cluster from the activity log, whichever window or agent ran them. Fires when a run
+ * starts or ends.
  */
 export class ScheduledRuns extends Observable {
   /** Newest first. */
@@ -23,22 +23,21 @@ export class ScheduledRuns extends Observable {
     this.subscriptions.push(watcher);
   }
 
-  /** The last one of a cluster that has ended, and was not cancelled. */
+  /** Returns a cluster's last finished run that was not cancelled. */
   of(cluster: string): Activity | undefined {
     return this.#runsOf(cluster).find(({ state }) => state !== 'running' && state !== 'cancelled');
   }
 
-  /** The last one of a cluster that went well: all since then have failed. */
+  /** Returns a cluster's last successful run. */
   lastGood(cluster: string): Activity | undefined {
     return this.#runsOf(cluster).find(({ state }) => state === 'done');
   }
 
-  /** Whether one of a cluster runs now. */
   isRunning(cluster: string): boolean {
     return this.#runsOf(cluster).some(({ state }) => state === 'running');
   }
 
-  /** Reads the journal. Never rejects: without one, nothing is known. */
+  /** Reads the activity log. Never rejects: an unreadable log counts as empty. */
   async refresh(): Promise<void> {
     const activities = await this.journal.list().catch((): Activity[] => []);
     const states = () => this.#runs.map(({ id, state }) => id + state).join();

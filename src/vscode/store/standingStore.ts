@@ -17,10 +17,10 @@ import type { HostedPolicyBackups } from './hostedPolicyBackups';
 import type { ScheduledRuns } from './scheduledRuns';
 import { Observable } from './observable';
 
-/** A backup is missed without any file that changes: how often the clock is looked at. */
+/** How long a computed status is valid. A backup can become missed without any file changing. */
 const TICK_MS = 60_000;
 
-/** What was worked out of a cluster, and of what: the same facts are not thought over twice a minute. */
+/** A cluster's computed status and its inputs, so that the same inputs are evaluated only once a minute. */
 interface Known {
   backups: readonly PolicyBackup[];
   facts: readonly unknown[];
@@ -30,8 +30,8 @@ interface Known {
 }
 
 /**
- * How the backups of each cluster stand under its policy, by now.
- * Fires with the entry whose state is another one; undefined: clusters came or went.
+ * The current policy status of each cluster. Fires with the entry whose status changed, or undefined if the list of
+ * clusters changed.
  */
 export class StandingStore extends Observable<ClusterEntry | undefined> {
   readonly #known = new WeakMap<ClusterEntry, Known>();
@@ -53,13 +53,12 @@ export class StandingStore extends Observable<ClusterEntry | undefined> {
     this.everyMinute(() => this.tick());
   }
 
-  /** How a cluster stands. */
   of(entry: ClusterEntry): ClusterState {
     const known = this.#knownOf(entry);
     return clusterState(entry, known?.standing, known?.idle);
   }
 
-  /** What the policy says of a backup in the vault now; undefined where there is none, or it says nothing of it. */
+  /** Returns the policy's current decision for a backup in the vault, or undefined if no policy applies to it. */
   decisionOf(entry: ClusterEntry, id: string): RetentionDecision | undefined {
     const { policy } = entry.config;
     if (policy === undefined || prunesOnPlatform(entry)) return undefined;
@@ -71,7 +70,7 @@ export class StandingStore extends Observable<ClusterEntry | undefined> {
     return known.decisions.get(id);
   }
 
-  /** Looks at the clock: tells of every cluster that stands differently by now. */
+  /** Fires for every cluster whose status has changed. */
   tick(): void {
     for (const entry of this.store.entries) this.#look(entry);
   }
@@ -83,7 +82,7 @@ export class StandingStore extends Observable<ClusterEntry | undefined> {
   }
 
   #look(entry: ClusterEntry): void {
-    // Asked before the configuration was read anew: another entry stands in its place.
+    // The configuration was reloaded, and this entry was replaced.
     if (!this.store.entries.includes(entry)) return;
     const text = this.#text(entry);
     if (this.#reported.get(entry.key) === text) return;
@@ -122,7 +121,10 @@ export class StandingStore extends Observable<ClusterEntry | undefined> {
   }
 }
 
-/** Whoever runs schedules makes a backup at once where none of theirs is there, and makes up for one that was missed. */
+/**
+ * Detects that nothing runs the schedules: an agent would have made the first backup at once, and caught up on a missed
+ * one.
+ */
 function idleOf(...of: Parameters<typeof dueOf>): Idle | undefined {
   const due = dueOf(...of);
   if (due === undefined) return undefined;
@@ -130,7 +132,7 @@ function idleOf(...of: Parameters<typeof dueOf>): Idle | undefined {
   return due.missedFrom === undefined ? {} : undefined;
 }
 
-/** A failure counts until a good backup was made after it, by whomever. */
+/** A failure counts until any good backup is made after it. */
 function toLastRun(
   run: Activity | undefined,
   running: boolean,

@@ -1,4 +1,4 @@
-// Loaded late, in one piece.
+// Loaded together on first use, so that they do not slow down activation.
 export { systems } from '../../systems/registry';
 export { readConfigFile } from '../../app/configFiles';
 export { leaveSnap } from '../../app/leaveSnap';

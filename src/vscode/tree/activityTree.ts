@@ -17,7 +17,7 @@ export interface ActivityNode {
   activity: Activity;
 }
 
-/** How often running activities of other windows are looked at. */
+/** How often the view is refreshed while an activity runs, possibly in another window. */
 const POLL_MS = 2_000;
 
 const ICONS: Record<Activity['state'], Pick<RowSheet, 'icon' | 'tone'>> = {
@@ -50,12 +50,12 @@ export function activityTitle({ kind, cluster }: Activity): string {
   return `${TITLES[kind]} ${cluster}`;
 }
 
-/** What runs and what ran, in this window and everywhere else that shares the journal. */
+/** The running and finished activities of this window and of all processes that share the activity log. */
 export class ActivityTree extends Observable<undefined> {
   readonly onDidChangeTreeData = this.changed.event;
   readonly #own = new Map<string, { abort: AbortController; progress?: ProgressUpdate }>();
 
-  /** @param clusters of this window: what others did elsewhere is not told */
+  /** @param clusters this window's clusters; activities of other clusters are hidden */
   constructor(
     private readonly journal: ActivityStore,
     private readonly clusters: Pick<ClusterStore, 'entries' | 'onDidChange' | 'configFiles'>,
@@ -64,7 +64,7 @@ export class ActivityTree extends Observable<undefined> {
     const watched = journal.watch(() => this.changed.fire(undefined));
     const configured = clusters.onDidChange((entry) => entry ?? this.changed.fire(undefined));
     this.subscriptions.push(watched, configured);
-    // Asks for nothing while the view is hidden.
+    // This reads nothing while the view is hidden.
     this.everyMinute(() => this.changed.fire(undefined));
   }
 
@@ -85,7 +85,7 @@ export class ActivityTree extends Observable<undefined> {
     if (phaseChanged) this.changed.fire(undefined);
   }
 
-  /** Runs in this window. */
+  /** Whether the activity runs in this window. */
   isOwn(id: string): boolean {
     return this.#own.has(id);
   }

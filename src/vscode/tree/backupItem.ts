@@ -22,7 +22,10 @@ import type { BackupNode } from './nodes';
 
 export const backupName = ({ manifest }: Backup): string => nameOfBackup(manifest, timeText);
 
-/** What the tree and the picks have in common. A problem comes before the name, because a narrow view cuts off the end. */
+/**
+ * Returns the texts that the tree and quick picks share. A problem comes before the name, because a narrow view cuts
+ * off the end.
+ */
 export function backupRow(backup: Backup, now: Date, context?: BackupContext) {
   const sheet = backupSheet(backup, { ...context, time: timeText });
   const { title, verdict } = sheet;
@@ -34,8 +37,8 @@ export function backupRow(backup: Backup, now: Date, context?: BackupContext) {
 }
 
 /**
- * @param decision of the policy, if there is one
- * @param changes since the previous backup, if known
+ * @param decision the policy's decision, if there is a policy
+ * @param changes the changes since the previous backup, if known
  */
 export function backupItem(
   node: BackupNode,

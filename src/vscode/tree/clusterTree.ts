@@ -31,7 +31,7 @@ const { None, Collapsed, Expanded } = vscode.TreeItemCollapsibleState;
 /** The clusters, and below each one its objects, its backups on the platform and those in the vault. */
 export class ClusterTree extends Observable<Node | undefined> {
   readonly onDidChangeTreeData = this.onDidChange;
-  /** The nodes that the view has, by the key of their cluster: it recognises a node by its identity. */
+  /** The nodes that were given to the view, by cluster key. VS Code recognizes a node by its identity. */
   readonly #clusters = new Map<string, ClusterNode>();
   readonly #headings = new Map<string, SheetNode[]>();
 
@@ -73,7 +73,7 @@ export class ClusterTree extends Observable<Node | undefined> {
       ...defined({ id }),
       ...(command && { command: { command, title: 'Open', arguments: [node] } }),
       contextValue: menu,
-      // Also without backups: a row that the editor has once shown collapsed stays collapsed.
+      // Expanded even without backups, because VS Code never expands a row that it has once shown collapsed.
       collapsibleState: kind === 'backups' ? Expanded : children ? Collapsed : None,
     });
   }
@@ -95,13 +95,13 @@ export class ClusterTree extends Observable<Node | undefined> {
     return this.#clusters.get(key);
   }
 
-  /** The row of a backup, to be revealed; undefined for one on a page of older ones. */
+  /** Returns the row of a backup to reveal, or undefined if it is on a page of older backups. */
   backupNode(entry: ClusterEntry, id: string): Node | undefined {
     const backup = entry.backups.slice(0, PAGE_SIZE).find(({ manifest }) => manifest.id === id);
     return backup && { kind: 'backup', entry, backup };
   }
 
-  /** A row was collapsed: what is below it no longer has to be loaded. */
+  /** Stops loading the data below a collapsed row. */
   closed(node: Node): void {
     if (node.kind === 'backup') return;
     const nodes = node.kind === 'cluster' ? this.#headings.get(node.entry.key) : [node];
@@ -129,7 +129,7 @@ export class ClusterTree extends Observable<Node | undefined> {
     return [...rows, ...this.#clusters.values()];
   }
 
-  /** What people should read before the objects and backups of a cluster. */
+  /** Returns the warnings and errors that are shown above a cluster's objects and backups. */
   #notes(entry: ClusterEntry): Node[] {
     const { health, vaultError, copiesAt } = entry;
     const warning = (text: string) => noteNode(entry.key, 'warning', text);

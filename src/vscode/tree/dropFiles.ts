@@ -5,7 +5,7 @@ import type { ClusterTreeNode } from './nodes';
 
 const URIS = 'text/uri-list';
 
-/** A file that is dropped on a cluster, or on anything below it. */
+/** Handles a file that is dropped on a cluster or on any row below it. */
 export function dropFiles(
   services: () => Services,
 ): vscode.TreeDragAndDropController<ClusterTreeNode> {

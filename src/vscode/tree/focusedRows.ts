@@ -1,11 +1,11 @@
 import type * as vscode from 'vscode';
 
-/** What a key's binding in package.json hands to its command, as the editor hands it no rows. */
+/** The argument that a keybinding in package.json passes to its command, because VS Code passes no rows. */
 export const FOCUSED = 'focused';
 
 /**
- * The rows that a key is pressed on. The editor tells which rows are selected, not which one has the focus: the binding
- * switches that one's selection and back, and what changed in between says which it is.
+ * Finds the rows that a key is pressed on. VS Code reports the selection but not the focus, so the keybinding toggles
+ * the focused row's selection twice, and the change identifies that row.
  */
 export class FocusedRows<Node> implements vscode.Disposable {
   #before: readonly Node[] = [];
@@ -19,7 +19,7 @@ export class FocusedRows<Node> implements vscode.Disposable {
     });
   }
 
-  /** All that are selected, where the focus is on one of them. */
+  /** Returns the selection if it contains the focused row, otherwise only the focused row. */
   get(): readonly Node[] {
     const [before, now] = [this.#before, this.#now];
     const focused =

@@ -40,7 +40,10 @@ export function hostedGroupNode(entry: ClusterEntry, listings: Listings): SheetN
   };
 }
 
-/** Nothing has failed if the configuration or the version has no such backups. A refused login can be tried again. */
+/**
+ * Whether the configuration or version simply has no such backups, which is not a failure. A refused login is a failure
+ * that can be retried.
+ */
 function isUnavailable({ category, code }: ErrorInfo): boolean {
   const isLogin = /(denied|login|token|expired|refused|secretMissing)$/i.test(code);
   return category === 'usage' || (category === 'refused' && !isLogin);
@@ -85,7 +88,7 @@ function listingNodes(entry: ClusterEntry, id: string, listing: Hosted) {
     ...names.sort((a, b) => a.localeCompare(b)).map(heading),
     ...paged(id, nodesOf(backups.filter(({ group }) => !noun || group === undefined))),
   ]);
-  // After an error or a warning, it is not known that there are none.
+  // After an error or a warning, an empty list does not prove that there are no backups.
   if (rows.length > 0) return rows;
   return [noteNode(id, 'empty', 'No backups yet. Use Back Up Now… to make one')];
 }

@@ -7,7 +7,7 @@ import type { RowSheet } from '../../sheets/row';
 import { localTimeText } from '../../text/localTime';
 import type { ClusterEntry } from '../store/clusterStore';
 
-/** What the Clusters tree is made of. Commands get a node as their argument. */
+/** A node of the Clusters tree. Commands get a node as their argument. */
 export type ClusterTreeNode = ClusterNode | BackupNode | SheetNode;
 
 export interface ClusterNode {
@@ -29,7 +29,7 @@ export interface ProblemNode {
 type NoteKind = 'warning' | 'loading' | 'empty' | 'info';
 type HostedKind = 'hostedGroup' | 'hostedHeading' | 'hosted' | 'hostedPart';
 
-/** A row that describes itself. */
+/** A row that is rendered from its own sheet. */
 export interface SheetNode extends Partial<ProblemNode> {
   kind: 'backups' | 'backupPage' | 'group' | 'item' | 'error' | 'problem' | HostedKind | NoteKind;
   /** Unique in the tree. */
@@ -38,7 +38,7 @@ export interface SheetNode extends Partial<ProblemNode> {
   item?: ContentsItem;
   hosted?: HostedBackup;
   sheet: (now: Date) => RowSheet;
-  /** What menus match; the kind by default. */
+  /** The context value that menus match. Defaults to the kind. */
   menu?: string;
   /** Runs on a click. */
   command?: CommandId;
@@ -46,7 +46,7 @@ export interface SheetNode extends Partial<ProblemNode> {
   onCollapse?: () => void;
 }
 
-/** `kind` and order-free flags, as menus match them: `backup+encrypted+verified`. */
+/** Joins `kind` and the sorted flags into the value that menus match: `backup+encrypted+verified`. */
 export function contextValue(kind: string, flags: Record<string, boolean | undefined>): string {
   const on = Object.keys(flags).filter((name) => flags[name]);
   return [kind, ...on.sort()].join('+');

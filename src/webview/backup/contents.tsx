@@ -8,7 +8,7 @@ import { ShareCell, SortHeader } from '../components/table';
 import { ContentsTree } from './contentsTree';
 import type { ContentsLine, ContentsNode, ContentsView } from './contentsTree';
 
-/** Each new one moves the focus to the contents, and shows only the folder if it names one. */
+/** A request to move the focus to the contents, and to show only `folder` if it is set. */
 export interface Jump {
   folder?: string | undefined;
 }
@@ -27,7 +27,7 @@ let lastRequest = 0;
 /** The objects of a backup, as a tree that loads folders when they are opened, with a search. @param size of the file */
 export function Contents({ size, jump }: { size: number; jump: Jump | undefined }) {
   const [saved, save] = useSaved('contents', FIRST_VIEW);
-  // The tree changes in place; a new wrapper has it rendered again.
+  // The tree is changed in place, so a new wrapper object triggers the render.
   const [{ tree }, show] = useState({ tree: new ContentsTree({ ...FIRST_VIEW, ...saved }) });
   const [focused, setFocused] = useState<ContentsNode>();
   const [progress, setProgress] = useState<ProgressUpdate>();
@@ -126,7 +126,7 @@ export function Contents({ size, jump }: { size: number; jump: Jump | undefined 
       onFocus={() => setFocused(node)}
       onClick={({ target }) => {
         const isButton = target instanceof Element && target.closest('button');
-        // Whoever selects a name wants to copy it.
+        // Ignore a click that selects text: the user wants to copy the name.
         if (!isButton && getSelection()?.isCollapsed !== false) activate(node);
       }}
     >

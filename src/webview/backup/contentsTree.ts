@@ -3,28 +3,28 @@ import type { FilesLeft } from '../../core/contents/searchFiles';
 import type { ContentsRow, ContentsRows, RowsQuery } from '../../app/messages/fileMessages';
 import type { ContentsSort } from '../../core/ports';
 
-/** What the person set; kept while the page is hidden. */
+/** The user's view settings, which are kept while the page is hidden. */
 export interface ContentsView {
-  /** What is shown: all below it; `''` is the top. */
+  /** The folder whose contents are shown; `''` is the root. */
   folder: string;
-  /** What is looked for. */
+  /** The search text. */
   text: string;
   sort: ContentsSort;
 }
 
-/** A folder or a thing. */
+/** A folder or an object. */
 export interface ContentsNode extends ContentsRow {
   parent: ContentsNode | undefined;
   /** 1 at the top. */
   level: number;
   isOpen: boolean;
-  /** Rows below that have come; undefined before they were asked for. */
+  /** The loaded children. Undefined until the first page arrives. */
   rows?: ContentsNode[];
-  /** Where the rows that have not come begin. */
+  /** The cursor of the next page. */
   next?: string | undefined;
-  /** Bytes of files that are still to be looked into for what is searched. */
+  /** The size in bytes of the files that are not searched yet. */
   files?: number | undefined;
-  /** How many files were not looked into. */
+  /** The numbers of files that the search skipped. */
   left: FilesLeft;
   /** Why its rows could not be read. */
   error?: string | undefined;
@@ -37,13 +37,13 @@ export type ContentsLine =
 
 const NONE: FilesLeft = { binary: 0, large: 0 };
 
-/** The contents as far as they were asked for. Knows no page and no editor. */
+/** The part of a backup's contents that is loaded so far. It does not depend on the DOM or on VS Code. */
 export class ContentsTree {
   readonly root: ContentsNode;
   /** Folders that wait for their rows, by the ID of the request. */
   readonly requests = new Map<number, ContentsNode>();
 
-  /** @param opened paths of folders that are open as soon as they come */
+  /** @param opened the paths of folders to expand as soon as they are loaded */
   constructor(
     readonly view: ContentsView,
     private readonly opened: ReadonlySet<string> = new Set(),
@@ -52,7 +52,7 @@ export class ContentsTree {
     this.root = { path, kind: 'folder', parent: undefined, level: 0, isOpen: true, left: NONE };
   }
 
-  /** What to ask for the rows below a folder that are not there yet. */
+  /** Returns the query for a folder's next page. */
   query({ path, next, parent, files }: ContentsNode): RowsQuery {
     const { text, sort } = this.view;
     return {
@@ -84,7 +84,7 @@ export class ContentsTree {
     return new Set(nodes.flatMap(({ isOpen, path }) => (isOpen ? path : [])));
   }
 
-  /** A name as it stands below its folder; the whole path of what was found. */
+  /** Returns the name relative to the parent folder, or the full path of a search result. */
   nameOf({ path, parent, by, kind }: ContentsNode): string {
     if (by !== undefined || parent === undefined) return path;
     const name = path.slice(parent.path.length);

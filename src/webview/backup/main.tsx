@@ -39,7 +39,7 @@ function BackupPage() {
   );
 }
 
-/** Returns to where the page was scrolled to; once more when the first rows have made it as long as it was. */
+/** Restores the scroll position, and does so again when the first rows have made the page long enough. */
 function SavedScroll({ restores }: { restores: boolean }) {
   const [saved, save] = useSaved('scroll', 0);
   const [target] = useState(saved);

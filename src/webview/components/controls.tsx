@@ -166,7 +166,7 @@ export function Region(props: {
   );
 }
 
-/** How long ago a time was; stays correct while the page is open. */
+/** Shows how long ago a time was, and updates it while the page is open. */
 export function Age({ time }: { time: string }) {
   const [, setTick] = useState(0);
   useEffect(() => {
@@ -185,7 +185,7 @@ export function Lines({ lines, first }: { lines: readonly string[]; first: numbe
       ))}
     </ul>
   );
-  // One more line takes no more room than the words that would hide it.
+  // One more line takes no more space than the "1 more" summary.
   if (lines.length <= first + 1) return lines.length > 0 && list(lines);
   return (
     <>

@@ -1,10 +1,10 @@
-/** Language of the page, which is the editor's. */
+/** Returns the page's language, which is VS Code's. */
 function language(): string | undefined {
   const lang = typeof document === 'undefined' ? '' : document.documentElement.lang;
   return lang === '' ? undefined : lang;
 }
 
-/** Share of a whole as percentage; a share that is there but tiny is not told as none. */
+/** Formats a share as a percentage. A tiny share is shown as "< 0.1%", not as 0%. */
 export function shareText(part: number, whole: number, locale = language()): string {
   if (whole <= 0 || part <= 0) return '0%';
   const percent = (part / whole) * 100;
@@ -15,7 +15,7 @@ export function shareText(part: number, whole: number, locale = language()): str
   }).format(percent)}%`;
 }
 
-/** A time for the person's own zone, and the same in UTC. */
+/** Formats a time in the user's time zone and in UTC. */
 export function timeTexts(time: string, locale = language()): { local: string; utc: string } {
   const date = new Date(time);
   if (Number.isNaN(date.getTime())) return { local: time, utc: time };

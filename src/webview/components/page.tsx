@@ -16,7 +16,7 @@ const liveRegion = Object.assign(document.createElement('div'), {
   ariaLive: 'polite',
 });
 
-/** Sends a message to the extension. Pages give it their own type of request. */
+/** Sends a message to the extension. Each page narrows the type to its own requests. */
 export const post = (request: { type: string }): void => editor.postMessage(request);
 
 /** Renders a page and asks the extension for its data. */
@@ -27,7 +27,7 @@ export function startPage(page: ComponentChild): void {
   post({ type: 'ready' });
 }
 
-/** Calls the listener for each message of the extension. */
+/** Calls the listener for each message from the extension. */
 export function useMessages(listener: (message: never) => void): void {
   useLayoutEffect(() => {
     const receive = ({ data }: MessageEvent) => listener(data as never);
@@ -46,7 +46,7 @@ export function useSaved<T>(key: string, initial: T): [T, (value: T) => void] {
   return [value, save];
 }
 
-/** Has a screen reader read the text, unless it has just done so. */
+/** Makes a screen reader read the text, unless it is the same as the last one. */
 export function announce(text: string): void {
   if (liveRegion.textContent !== text) liveRegion.textContent = text;
 }

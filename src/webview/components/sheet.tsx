@@ -37,7 +37,7 @@ interface Handlers {
 
 const HandlerContext = createContext<Handlers>({});
 
-/** Renders a sheet. Children, which a sheet can't describe, come before its details. */
+/** Renders a sheet. Children are for content that a sheet can't describe, and come before the details. */
 export function SheetView(props: Handlers & { sheet: Sheet; children?: ComponentChildren }) {
   const { title, subtitle, verdict, notices, actions, facts, sections, tables } = props.sheet;
   const figures = listed(props.sheet.figures);
@@ -80,7 +80,7 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
   );
 }
 
-/** Nothing, if the section is empty. */
+/** Renders nothing if the section is empty. */
 export function SectionView({ id, title, text, facts, notices, questions, actions }: Section) {
   const parts = [knownFacts(facts), listed(notices), listed(questions), listed(actions)];
   if (text === undefined && parts.flat().length === 0) return null;

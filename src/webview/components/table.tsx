@@ -7,7 +7,7 @@ import { shareText, timeTexts } from './format';
 import { Icon, IconButton, Lines, Region, SearchField } from './controls';
 import { announce, useSaved } from './page';
 
-/** The filter finds the others. */
+/** Further rows can be found with the filter. */
 const MAX_ROWS = 1_000;
 const MIN_ROWS_FOR_FILTER = 12;
 
@@ -121,7 +121,7 @@ export function ShareCell({ part, whole }: { part: number; whole: number }) {
   );
 }
 
-/** The first click sorts words from A, and figures from the largest. */
+/** The first click sorts text in ascending order, and numbers in descending order. */
 export function SortHeader(props: {
   column: Column;
   at: number;

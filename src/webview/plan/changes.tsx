@@ -124,7 +124,7 @@ interface RowProps {
   by?: 'group' | 'kind';
 }
 
-/** Each plan brings new objects, so they are compared by content. */
+/** A memoized row. Each plan has new objects, so they are compared by content. */
 function CachedRow(props: RowProps) {
   const { state, change, by } = props;
   const { conflict, conflicts, rename } = state.choices;
@@ -191,11 +191,11 @@ function Row({ state, change, by }: RowProps) {
   );
 }
 
-/** A button that opens the field for another name. Enter keeps the name, Escape the previous one. */
+/** A button that opens a field for a new name. Enter accepts the name, and Escape restores the previous one. */
 function Rename({ state, change }: RowProps) {
   const { id, name, target = name } = change;
   const current = state.choices.rename?.[id] ?? '';
-  // Null once the field was closed: then the button gets the focus back.
+  // Null after the field was closed, so that the button gets the focus back.
   const [draft, setDraft] = useState<{ before: string; text: string } | null>();
   const frame = useRef<HTMLDivElement>(null);
   const problemOf = (text: string) => nameProblem(state.shown.plan.changes ?? [], change, text);

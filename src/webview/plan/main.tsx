@@ -112,7 +112,7 @@ function Plan({ state }: { state: PlanState }) {
   );
 }
 
-/** What applies to the whole restore. */
+/** The choices that apply to the whole restore. */
 function Choices({ state: { shown, choices, safetyBackup } }: { state: PlanState }) {
   const { plan } = shown;
   const notices = Object.entries(choices.answers ?? {}).map((answer) => ({

@@ -5,11 +5,11 @@ import type { PlannedChange } from '../../core/plan';
 import { withAccepted, withAnswer, withChosen, withPolicy } from '../../core/restoreChoices';
 import { POLICIES } from '../../sheets/changes';
 
-/** The choices on the page, which can be ahead of the plan. A restore is offered only while they are not. */
+/** The choices on the page, which can be newer than the plan. A restore is offered only when the plan matches them. */
 export class PlanState {
   choices: RestoreChoices;
   safetyBackup: boolean;
-  /** What is wrong with the names that are being typed, by the ID of the object. */
+  /** Errors in the names that are being typed, by object ID. */
   readonly problems = new Map<string, string>();
   readonly #toggled = new Map<string, boolean>();
   #edit: number;
@@ -24,7 +24,7 @@ export class PlanState {
     this.#edit = shown.edit;
   }
 
-  /** Takes what the editor sent; false when it is another plan, which needs a state of its own. */
+  /** Applies an update from the extension. Returns false for a different plan, which needs a new state. */
   receive(shown: ShownPlan): boolean {
     if (shown.series !== this.shown.series) return false;
     this.shown = shown;
@@ -37,12 +37,12 @@ export class PlanState {
     return this.shown.state === 'busy' || this.shown.edit < this.#edit;
   }
 
-  /** The person's turn to choose. */
+  /** Whether the user can change the choices. */
   get open(): boolean {
     return this.shown.outcome === undefined;
   }
 
-  /** Why *Restore…* is not offered; undefined when it is. */
+  /** Why *Restore…* is disabled, or undefined if it is enabled. */
   get whyDisabled(): string | undefined {
     if (this.problems.size > 0) return 'Some of the values are not valid; see below';
     if (this.busy) return 'The plan is being updated';
@@ -59,7 +59,7 @@ export class PlanState {
     this.change(withChosen(this.choices, changes, chosen));
   }
 
-  /** Sends other choices to be planned. */
+  /** Sends new choices to be planned. */
   change(choices: RestoreChoices, safetyBackup = this.safetyBackup): void {
     this.choices = choices;
     this.safetyBackup = safetyBackup;
@@ -68,7 +68,7 @@ export class PlanState {
     this.redraw();
   }
 
-  /** Takes the answer to any question on the page. */
+  /** Handles the answer to any question on the page. */
   answer = (key: string, value: string | boolean): void => {
     const { choices } = this;
     const [kind, id = ''] = key.split(/:(.*)/s);
@@ -82,7 +82,7 @@ export class PlanState {
     else this.send({ type: 'forget', id });
   };
 
-  /** Takes a click on any button of the sheet. */
+  /** Handles a click on any button of the sheet. */
   act = ({ id, on = '' }: { id: string; on?: string | undefined }): void => {
     const only = this.shown.plan.items[Number(on)]?.afterwards?.only;
     if (id === 'afterwards' && only) this.send({ type: id, only });

@@ -7,7 +7,7 @@ import { policyProblems, retentionOf } from '../../core/retention/settings';
 import type { RetentionOfKind, RetentionSchedule } from '../../core/retention/settings';
 import { isTimeZone } from '../../core/retention/zone';
 
-/** What is edited: a cluster's policy, or a platform's policy for one kind of environment. */
+/** The policy that is edited: a cluster's, or a platform's for one kind of environment. */
 export interface Subject extends Partial<RetentionOfKind> {
   id: string;
   whose: Whose;
@@ -21,7 +21,7 @@ export function subjectsOf({ at, settings, own, inherited }: ShownPolicy): Subje
   return settings.kinds.map((kind) => ({ ...kind, whose: 'platform', own: kind.policy }));
 }
 
-/** The input, valid or not. Without `rows`, and for an empty line, the file's default applies. */
+/** The form's input, which may be invalid. The file's default applies if `rows` is missing or a field is empty. */
 export interface Draft {
   rows?: Row[] | undefined;
   lines: Partial<Record<Line, string>>;
@@ -81,7 +81,7 @@ export function isUnchanged(draft: Draft, subject: Subject): boolean {
 }
 
 export interface Checked {
-  /** By field: a line, `schedules.0.interval` or `schedules.0.count`. */
+  /** By field: a name in `POLICY_FIELDS`, `schedules.0.interval` or `schedules.0.count`. */
   problems: Partial<Record<string, string>>;
   warnings: string[];
   /** Left out if there are problems. */
@@ -164,7 +164,7 @@ function lineProblem(line: Line, text: string): string | undefined {
   }
 }
 
-/** Where the value of a field comes from: the cluster, the file or the default. */
+/** Describes where a field's value comes from: the cluster, the file or the default. */
 export function sourceText(line: Line, { lines }: Draft, shown: ShownPolicy): string {
   const modes = line === 'mode' ? (shown.modes ?? []) : [];
   const inherited = draftOf({ own: shown.inherited, whose: 'vault' }).lines[line];

@@ -12,11 +12,14 @@ interface Props {
   subject: Subject;
   draft: Draft;
   problems: Checked['problems'];
-  /** Why nothing can be changed. */
+  /** Why the form is read-only, if it is. */
   locked: string | undefined;
-  /** @param part of the form that was changed @param focus selector of the control to focus */
+  /**
+   * @param part the part of the form that was changed
+   * @param focus the selector of the control to focus
+   */
   onChange: (draft: Draft, part: string, focus?: string) => void;
-  /** The effect of the change, if this part was changed last. */
+  /** Renders the effect of the change, if this part was changed last. */
   effectAt: (part: string) => ComponentChild;
 }
 

@@ -29,7 +29,7 @@ const TOO_DENSE = 'The forecast does not support schedules with more than one ba
 const UNKNOWN =
   'There is no forecast, because the platform does not report how long it keeps backups. Enter a policy to see its effect.';
 
-/** Which backups will exist when. */
+/** Shows which backups will exist on each date. */
 export function Forecast(props: Props) {
   const { subject, spans, policies } = props;
   const [spanId, setSpanId] = useState('');

@@ -196,7 +196,7 @@ function statusText(invalid: number): string {
   return `${invalid === 1 ? 'One field is' : `${invalid} fields are`} not valid.`;
 }
 
-/** What follows from the current policy, and from the edited one. */
+/** Previews the effects of the current policy and of the edited one. */
 function preview(
   shown: ShownPolicy,
   subject: Subject,

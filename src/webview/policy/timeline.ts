@@ -11,7 +11,7 @@ const HOUR = 3_600_000;
 /** Enough for one backup per minute for a week. */
 const MAX_BARS = 10_500;
 
-/** How far a forecast can go. The date moves by `step` milliseconds, and a page key by `page` steps. */
+/** The lengths of a forecast. The slider moves by `step` milliseconds, and a page key by `page` steps. */
 export const SPANS = [
   { id: 'year', name: 'year', length: { number: 1, unit: 'y' }, step: 24 * HOUR, page: 30 },
   { id: 'quarter', name: '3 months', length: { number: 3, unit: 'M' }, step: 24 * HOUR, page: 7 },
@@ -29,13 +29,12 @@ export function spansFor(policies: readonly (EditedPolicy | undefined)[], from: 
   return SPANS.filter(({ length }) => ms(length) / Math.min(...lengths) <= MAX_BARS);
 }
 
-/** The stretch of time that is drawn. */
+/** The time range that is drawn. */
 export interface Stretch {
   from: Date;
   until: Date;
 }
 
-/** From a moment on, for a span. */
 export function stretchOf(from: Date, { length }: Span): Stretch {
   return { from, until: addInterval(from, length) };
 }
@@ -99,7 +98,7 @@ export function chartText(name: string, lanes: readonly Lane[], { from, until }:
   return `${name}: which backups there are ${range}. ${texts.join(' ') || 'None.'}`;
 }
 
-/** Where the axis is marked: months, Mondays or days, each at midnight of the person's own zone. */
+/** Returns the axis ticks: months, Mondays or days, each at midnight in the user's time zone. */
 export function ticksOf({ from, until }: Stretch, span: Span['id']): Date[] {
   const ticks: Date[] = [];
   const tick = new Date(from);
@@ -111,7 +110,7 @@ export function ticksOf({ from, until }: Stretch, span: Span['id']): Date[] {
   return ticks;
 }
 
-/** The label of a mark. The year stands for January, because both would not fit. */
+/** Returns the label of a tick. January is labeled with the year, because both would not fit. */
 export function tickText(tick: Date, span: Span['id']): string {
   const day = span === 'month' || span === 'week' ? 'numeric' : undefined;
   if (!day && tick.getMonth() === 0) return String(tick.getFullYear());

@@ -6,7 +6,7 @@ import { SheetView } from '../components/sheet';
 const send: (request: { type: string; on?: string | undefined; value?: string | boolean }) => void =
   post;
 
-/** The page for every subject that needs nothing but its sheet. When `focus` changes, the keyboard moves to that heading. */
+/** The generic page that only renders a sheet. When `focus` changes, the keyboard focus moves to that heading. */
 function SheetPage() {
   const [sheet, setSheet] = useState<Sheet & { focus?: string }>();
   useMessages(({ shown }: { shown: Sheet }) => setSheet(shown));
