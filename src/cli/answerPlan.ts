@@ -7,8 +7,8 @@ import { ask } from './prompt';
 type Answers = Readonly<Record<string, string>>;
 
 /**
- * Asks a person at a terminal what stands in a plan's way and can be answered, and plans anew with each answer. Enter alone
- * leaves it open, and the plan is refused as it would be of a script.
+ * Prompts for the answers to a plan's blockers, and plans again after each answer. An empty answer leaves the blocker
+ * unresolved, so the plan is refused as it would be in a script.
  */
 export async function answerPlan<P extends { items: readonly PlanLine[] }>(
   cli: Cli,

@@ -10,30 +10,36 @@ import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
 import { resolved } from './secrets';
 
-/** Clusters that are asked at the same time, as long as they answer. */
+/** How many clusters are queried at once, as long as servers respond. */
 const AT_ONCE = 32;
-/** How long (ms) nobody answers before more are asked: to wait for the dead takes no more than a socket. */
+/**
+ * If no server responds for this long, more clusters are queried at once. Waiting for a dead cluster costs only a
+ * socket.
+ */
 const SILENCE = 250;
-/** A limit is waited for in so many steps, one after the other: time in which a busy machine let nobody read is none. */
+/**
+ * A timeout is split into this many sleeps, so that time in which a busy machine could not read responses does not
+ * count.
+ */
 const STEPS = 20;
 
 /**
- * Told with each answer of a server: by undici, which talks to most systems (its docs/api/DiagnosticsChannel.md), and by
- * Node's own client, which talks to Docker (nodejs.org/api/diagnostics_channel.html, "Built-in Channels").
+ * The channels that report each HTTP response: undici's, used for most systems (its docs/api/DiagnosticsChannel.md),
+ * and that of Node's own client, used for Docker (nodejs.org/api/diagnostics_channel.html, "Built-in Channels").
  */
 const ANSWERS = ['undici:request:headers', 'http.client.response.finish'];
 
-/** What a cluster says of itself, or why it says nothing. */
+/** A cluster's status, or the error that prevented reading it. */
 export interface Answer {
   status?: ClusterStatus;
   error?: Omit<ErrorInfo, 'detail'>;
 }
 
 /**
- * Asks clusters how they are: some at a time while any answers, and all whenever none does. The answers are in their
- * order.
+ * Queries the status of clusters: a limited number at once while servers respond, and more while none does. The results
+ * are in the order of the clusters.
  *
- * @param seconds how long each may take, from when it is asked
+ * @param timeoutSeconds for each cluster, counted from the start of its query
  * @throws `core.cancelled`
  */
 export async function askClusters(
@@ -60,7 +66,7 @@ export async function askClusters(
   }
 }
 
-/** Lets twice as many be asked whenever no server has answered for a while. */
+/** Doubles the concurrency whenever no server has responded for a while. */
 async function widenInSilence(limit: LimitFunction, over: AbortSignal): Promise<void> {
   let answers = 0;
   const count = () => void (answers += 1);

@@ -8,13 +8,13 @@ import type { FoundBackup } from './backups';
 import type { Cli } from './cli';
 import { EXIT } from './cliErrors';
 
-/** A backup as `--json` has it. Fields may be added, never changed. */
+/** A backup in the `--json` output. Fields may be added, never changed. */
 export interface BackupDocument {
   manifest: Manifest;
   path: string;
   vault: string;
   state: Backup['state'];
-  /** What the policy of its cluster says of it, where it has one. */
+  /** The decision of the cluster's policy, if it has one. */
   policy?: PolicyFacts;
 }
 
@@ -26,7 +26,7 @@ export function backupDocument(
   return { manifest, path, vault, state, ...defined({ policy }) };
 }
 
-/** What can't be read, as `--json` has it: a member of its own, which is missing if there is nothing. */
+/** Returns the `unreadable` field of the `--json` output, which is omitted if everything could be read. */
 export function unreadableDocument(problems: readonly VaultProblem[]) {
   const unreadable = problems.map(({ path, error: { code, category, message, next } }) => ({
     path,
@@ -36,8 +36,8 @@ export function unreadableDocument(problems: readonly VaultProblem[]) {
 }
 
 /**
- * Says that a backup has come into the vault: its facts and where it lies. One that is incomplete, or not as
- * consistent as it was asked for, is told of as such, also with --json and --quiet: the command ends with `EXIT.incomplete`.
+ * Prints the facts and the path of a backup that was added to the vault. If it is incomplete or less consistent than
+ * requested, prints a warning even with --json and --quiet, and sets the exit code to `EXIT.incomplete`.
  */
 export function tellBackup(cli: Cli, done: string, backup: Backup, vault: string): void {
   const { out } = cli;

@@ -12,7 +12,7 @@ import type { ConfiguredVault } from './configuration';
 import { findHosted, hostedHint } from './hosted';
 import type { FoundHosted } from './hosted';
 
-/** A backup and the vault that holds it. */
+/** A backup and the vault that contains it. */
 export interface FoundBackup {
   /** Absolute folder. */
   vault: string;
@@ -21,7 +21,7 @@ export interface FoundBackup {
 
 export interface BackupList {
   found: FoundBackup[];
-  /** Vaults that could not be read: their backups are missing from the list. */
+  /** The errors of vaults that could not be read. Their backups are missing from the list. */
   failures: unknown[];
   /** Backups that are missing from the list because their manifests can't be read. */
   problems: VaultProblem[];
@@ -29,13 +29,13 @@ export interface BackupList {
   copiesUnknown?: boolean;
 }
 
-/** Shortest piece of an id that names a backup. */
+/** The minimum length of a partial ID. */
 const SHORTEST_PIECE = 6;
 
 /**
- * The backups of all vaults of the configuration, newest first.
+ * Lists the backups of all configured vaults, newest first.
  *
- * @param options.adopt takes in files that were dropped into a vault by hand, and clears up after crashes
+ * @param options.adopt first imports files that were put into a vault by hand, and cleans up after crashes
  */
 export async function listBackups(
   cli: Cli,
@@ -52,7 +52,7 @@ export async function listBackups(
       for (const backup of named) result.found.push({ vault: configured.folder, backup });
       const problems = problemsOf(vault, options.cluster);
       result.problems.push(...problems);
-      // The folder of a cluster, and not a manifest in one: nobody knows how many are missing.
+      // A whole cluster folder is unreadable, not just a manifest, so the number of missing backups is unknown.
       const folders = problems.filter(({ path }) => dirname(path) === configured.folder);
       if (backups.length > 0) {
         result.failures.push(...folders.map(({ error }) => fromErrorInfo(error)));
@@ -72,7 +72,7 @@ export async function listBackups(
   return result;
 }
 
-/** What the last listing could not read, of one cluster or of all. */
+/** Returns what the vault's last listing could not read, for one cluster or for all. */
 function problemsOf(vault: Vault, cluster: string | undefined): VaultProblem[] {
   return vault
     .problems()
@@ -80,10 +80,10 @@ function problemsOf(vault: Vault, cluster: string | undefined): VaultProblem[] {
 }
 
 /**
- * The copies of backups whose vault can't be read, or is empty: it may have been lost with its disk.
+ * Lists the copies of a vault that is unreadable or empty, because it may have been lost with its disk.
  *
- * @param failure why it can't be read
- * @returns `isComplete`: each of the clusters has a location that was read
+ * @param failure the error from reading the vault
+ * @returns `isComplete`: every cluster has a location that could be read
  */
 async function copiesInstead(
   cli: Cli,
@@ -111,10 +111,10 @@ async function copiesInstead(
   return { found, isComplete, isUnknown };
 }
 
-/** Locations that a command has given up, so that it waits only once for each. */
+/** The locations that a command failed to list, so that it waits only once for each. */
 const givenUp = new WeakMap<Cli, Set<string>>();
 
-/** A cluster's copies at the first location that has any. */
+/** Returns a cluster's copies at the first location that has any. */
 async function searchLocations(
   cli: Cli,
   cluster: string,
@@ -141,7 +141,7 @@ async function searchLocations(
   return isKnown ? 'none' : 'unknown';
 }
 
-/** Backups by the names that their clusters have in the configuration. */
+/** Returns the backups with the cluster names that the configuration uses. */
 function asConfigured(backups: readonly Backup[], { clusters }: ConfiguredVault): Backup[] {
   const names = new Map<string, string>();
   return backups.map((backup) => {
@@ -155,16 +155,15 @@ function asConfigured(backups: readonly Backup[], { clusters }: ConfiguredVault)
 }
 
 /**
- * The one backup that a text names: its id, its file's name or path, or the beginning or the end (6 characters or
- * more) of its id that no other has.
+ * Finds a backup by its ID, file name or path, or by a unique prefix or suffix of its ID (at least 6 characters).
  *
- * @throws `core.unknownBackup`, `cli.ambiguousBackup`, what kept a vault from being read
+ * @throws `core.unknownBackup`, `cli.ambiguousBackup`, or the error of an unreadable vault
  */
 export async function findBackup(cli: Cli, text: string): Promise<FoundBackup> {
   const found = await lookForBackup(cli, text, { adopt: true });
   if (found !== undefined) return found;
   const { file, problems } = await cli.configuration();
-  // It may be in the vault of one of these.
+  // The backup may be in the vault of a cluster with an invalid configuration.
   for (const problem of problems) cli.out.warn(`Not searched: ${invalid(file, problem).message}`);
   const hint = await hostedHint(cli);
   throw coreErrors.unknownBackup({
@@ -177,9 +176,9 @@ export async function findBackup(cli: Cli, text: string): Promise<FoundBackup> {
 }
 
 /**
- * As `findBackup`, among those that platforms keep as well.
+ * Like `findBackup`, but also searches the backups on platforms.
  *
- * @throws `core.unknownBackup`, `cli.ambiguousBackup`, what kept a vault from being read
+ * @throws `core.unknownBackup`, `cli.ambiguousBackup`, or the error of an unreadable vault
  */
 export async function findAnyBackup(cli: Cli, text: string): Promise<FoundBackup | FoundHosted> {
   const found = await lookForBackup(cli, text, { adopt: true });
@@ -187,9 +186,9 @@ export async function findAnyBackup(cli: Cli, text: string): Promise<FoundBackup
 }
 
 /**
- * As `findBackup`; undefined when there is none.
+ * Like `findBackup`, but returns undefined if nothing matches.
  *
- * @param options.adopt looks once more with what was dropped into the vaults by hand
+ * @param options.adopt searches again after importing the files that were put into the vaults by hand
  */
 export async function lookForBackup(
   cli: Cli,
@@ -201,7 +200,7 @@ export async function lookForBackup(
     const { found, failures, problems } = await listBackups(cli, { adopt });
     const matches = matchBackups(found, text, cli.terminal.cwd);
     const exact = matches[0]?.backup.manifest.id === text.toUpperCase();
-    // A vault that could not be read may hold another one that begins the same.
+    // An unreadable vault may contain another backup with the same prefix.
     if (failures.length > 0 && !exact) throw failures[0];
     if (matches.length > 1) throw ambiguous(text, matches);
     if (matches[0] !== undefined) return matches[0];
@@ -213,7 +212,7 @@ export async function lookForBackup(
   return copy;
 }
 
-/** Whether a text names a file in the vault: by its name, or by the end of the ID, which is in the name. */
+/** Whether a text matches a file in the vault: by its name, or by the end of the ID, which is part of the name. */
 function isNamed(path: string, text: string): boolean {
   const file = basename(path).toLowerCase();
   const name = text.toLowerCase();
@@ -222,7 +221,7 @@ function isNamed(path: string, text: string): boolean {
   );
 }
 
-/** Whoever has lost the vault, or never had it on this machine, still has the copies. */
+/** Searches the copies, for users who have lost the vault or never had it on this machine. */
 async function amongCopies(cli: Cli, text: string): Promise<FoundBackup | undefined> {
   const { clusters } = await cli.configuration();
   const places = new Set(
@@ -249,9 +248,9 @@ async function amongCopies(cli: Cli, text: string): Promise<FoundBackup | undefi
 }
 
 /**
- * Every backup that a text may mean; the closest kind of match only.
+ * Returns the backups that match a text. Only the most exact kind of match counts.
  *
- * @param folder that a path in the text is relative to
+ * @param folder the base for a relative path in the text
  */
 export function matchBackups(
   found: readonly FoundBackup[],
@@ -262,7 +261,7 @@ export function matchBackups(
   const kinds: ((b: Backup) => boolean)[] = [
     ({ manifest }) => manifest.id === id,
     ({ manifest }) => manifest.file === text,
-    // As `create` prints it.
+    // The path, as `create` prints it.
     ({ path }) => samePath(path, resolve(folder, text)),
     ({ manifest }) =>
       id.length >= SHORTEST_PIECE && (manifest.id.startsWith(id) || manifest.id.endsWith(id)),
@@ -285,7 +284,7 @@ function ambiguous(text: string, matches: readonly FoundBackup[]) {
   });
 }
 
-/** A vault that can't be tidied can still be listed. */
+/** A failed cleanup is only a warning, because the vault can still be listed. */
 async function tidy(cli: Cli, { folder, clusters }: ConfiguredVault): Promise<void> {
   if (!existsSync(folder)) return;
   try {

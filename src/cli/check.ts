@@ -1,6 +1,6 @@
 import type { RunnerKind } from '../vault/runners';
 
-/** One thing that was looked at. As `--json` has it: fields may be added, never changed. */
+/** The result of one check of `doctor`, as in the `--json` output. Fields may be added, never changed. */
 export interface Check {
   /** `configuration`, or the name of a cluster or the folder of a vault. */
   of: string;

@@ -19,7 +19,10 @@ import { checkRestore } from './checkRestore';
 import { checkInterrupted, checkSchedules, checkUnfinished } from './checkRuns';
 import type { Check, Finding } from './check';
 
-/** Whether a cluster could be restored today, and what stands in the way: for `doctor`, metrics and `/healthz`. */
+/**
+ * Checks whether a cluster could be restored today, and what would prevent it. Used by `doctor`, the metrics and
+ * `/healthz`.
+ */
 export async function checkBackups(
   cli: Cli,
   cluster: ClusterConfig,
@@ -176,7 +179,7 @@ async function ofBackups(cli: Cli, cluster: ClusterConfig): Promise<Check> {
     const unusable =
       lost === 0 ? '' : `; ${counted(lost, 'newer one')} can't be used (damaged or missing)`;
     const age = `The newest complete backup was made ${ageText(newest.created, now)}${unusable}`;
-    // It still counts as complete.
+    // A backup with data that was read live still counts as complete.
     const live = newest.readLive === undefined ? '' : ` ${readLiveText(newest.readLive)}`;
     if (policy?.schedules === undefined) {
       const next = 'Add "policy" to the configuration, and run the agent.';
@@ -259,7 +262,7 @@ async function ofRehearsals(
   ];
 }
 
-/** Whether the page for emergencies still tells the truth, where one was printed. */
+/** Checks whether the recovery sheet is up to date, if one was printed. */
 async function ofSheet(cli: Cli, cluster: ClusterConfig): Promise<Check[]> {
   const { printedSheet } = await import('../app/state/printedSheets');
   const { state } = await cli.services.folders();

@@ -9,7 +9,7 @@ import type { Cli } from './cli';
 import type { Backup } from '../core/model';
 import type { Vault } from '../core/ports';
 
-/** Looks for the newest backup at each location, with what is used to copy there. */
+/** Checks that each location has the newest backup, using the same access as for copying. */
 export async function checkCopies(
   cli: Cli,
   { name, vault, policy, system }: ClusterConfig,
@@ -21,7 +21,7 @@ export async function checkCopies(
   const backups = await services
     .openVault(vault, context.log)
     .then((one) => one.list(name))
-    // The check of the vault says why.
+    // `checkVault` reports this error.
     .catch((): Backup[] => []);
   const newest = backups.find(isGood);
   const definition = (await services.systems()).find(({ id }) => id === system);

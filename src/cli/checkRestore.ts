@@ -10,10 +10,10 @@ import { withCopies } from './checkCopies';
 import type { Cli } from './cli';
 import { resolvedDecryption } from './secrets';
 
-/** Testing a passphrase is slow by design. */
+/** Limited because testing a passphrase is slow by design. */
 const MOST_TRIES = 20;
 
-/** The newest complete, intact backup that opens here: in the vault, or else in a copy. */
+/** Finds the newest complete, intact backup that can be opened on this machine: in the vault, or else in a copy. */
 export async function checkRestore(cli: Cli, cluster: ClusterConfig): Promise<Finding> {
   const failures: Finding[] = [];
   for (const { to } of [{ to: undefined }, ...(cluster.policy?.copies ?? [])]) {
@@ -39,8 +39,8 @@ export async function checkRestore(cli: Cli, cluster: ClusterConfig): Promise<Fi
 }
 
 /**
- * Compares the newest complete backups with their checksums until one matches, and records damage for the other checks. The
- * agent leaves this to the policy's `verify`: it would read whole backups every few minutes.
+ * Compares the newest complete backups with their checksums until one matches, and records damage for the other checks.
+ * The agent skips this and relies on the policy's `verify`, because it would read whole backups every few minutes.
  */
 export async function findDamage(
   { services, context }: Cli,
@@ -50,11 +50,11 @@ export async function findDamage(
   const vault = await services.openVault(cluster.vault, context.log);
   const next = `Check the disk of the vault, then run "cluster-backup create ${cluster.name}".`;
   const checks: Check[] = [];
-  // The check of the vault reports why it can't be listed.
+  // `checkVault` reports this error.
   const backups = await vault.list(cluster.name).catch(() => []);
   for (const backup of backups.filter(isComplete).slice(0, MOST_TRIES)) {
     const { id, file, bytes, verification: last } = backup.manifest;
-    // Another program may have written an imported file again: `verify` tells that from damage.
+    // Another program may have rewritten an imported file. Only `verify` can distinguish that from damage.
     if (last === undefined && backup.manifest.origin.kind === 'adopted') break;
     const source = { name: file, size: bytes, backup, open: () => vault.read(backup) };
     const problem = await damageOf(source, `Verifying ${file}`, context).catch(toErrorInfo);

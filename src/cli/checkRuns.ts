@@ -10,7 +10,7 @@ import { resolved } from './secrets';
 
 const RUNNERS = { agent: 'the agent', editor: 'the editor', once: '"agent --once"' };
 
-/** What runs the schedules, on any machine that shares the vault. */
+/** Checks that something runs the schedules, on any machine that shares the vault. */
 export async function checkSchedules(
   cli: Cli,
   cluster: ClusterConfig,
@@ -24,7 +24,7 @@ export async function checkSchedules(
   const scheduled = backups.filter((one) => one.scheduled);
   const isOnTime = (some: PolicyBackup[]) =>
     some.length > 0 && dueOf(policy, policyKey(cluster), some, now)?.missedSince === undefined;
-  // Cron counts for as long as a backup made at its last run would be on time.
+  // Cron counts as active for as long as a backup made at its last run would be on time.
   const isRecent = (created: number) =>
     isOnTime(backups.slice(0, 1).map((one) => ({ ...one, created })));
   const active = runners.find(
@@ -38,7 +38,7 @@ export async function checkSchedules(
     return [{ state: 'ok', message: `The schedules are run by ${who}.`, runner: active.kind }];
   const next =
     'Run "cluster-backup agent". To keep it running, install the service that "cluster-backup agent unit systemd" prints.';
-  // A runner makes backups for up to a minute after its last note.
+  // A runner can make backups for up to a minute after it last recorded itself in the vault.
   if (isOnTime(scheduled.filter(({ created }) => created > (last?.at ?? 0) + 120_000))) {
     const message =
       'It is not known what runs the schedules: the backups are on time, but the vault has no record of what makes them. Earlier releases write no such record.';
@@ -50,7 +50,7 @@ export async function checkSchedules(
   return [{ state: 'warning', message, next, runner: 'none' }];
 }
 
-/** What interrupted runs have left in the cluster. Changes nothing. */
+/** Checks what interrupted runs have left in the cluster. Changes nothing. */
 export async function checkInterrupted(
   cli: Cli,
   cluster: ClusterConfig,
@@ -83,7 +83,7 @@ export async function checkInterrupted(
   return { state: 'bad', message, next: `Run "cluster-backup resume ${cluster.name}".` };
 }
 
-/** What interrupted runs have left in the vault. Changes nothing. */
+/** Checks what interrupted runs have left in the vault. Changes nothing. */
 export async function checkUnfinished({ vault, name }: ClusterConfig): Promise<Finding[]> {
   const files = await (await import('../vault/recover')).unfinishedFiles(join(vault, name));
   if (files.length === 0) return [];

@@ -8,7 +8,7 @@ import type { Check } from './check';
 import type { Cli } from './cli';
 import { containerVault } from './containerVault';
 
-/** Whether a vault can be read and written, and its free space. */
+/** Checks that a vault can be read and written, and has free space. */
 export async function checkVault(
   cli: Cli,
   folder: string,
@@ -53,7 +53,7 @@ export async function checkVault(
   return checks;
 }
 
-/** Whether the disk has room for one more backup of each cluster. */
+/** Checks that the disk has room for one more backup of each cluster. */
 async function roomFor(folder: string, backups: readonly Backup[]): Promise<Check> {
   const newest = new Map<string, number>();
   for (const { manifest } of backups) {

@@ -9,7 +9,7 @@ import { cliErrors } from './cliErrors';
 
 type Pair = [name: string, value: string];
 
-/** What `restore` is told of a restore object by object. */
+/** The options of `restore` for restoring individual objects. */
 export interface ChoiceOptions {
   only?: ItemSelector[];
   except?: string[];
@@ -23,7 +23,7 @@ export interface ChoiceOptions {
 
 const POLICIES = ['skip', 'replace', 'rename'] as const;
 
-/** The options of a restore object by object. */
+/** Adds the options for restoring individual objects. */
 export function withChoiceOptions(command: Command): Command {
   return command
     .option(
@@ -45,7 +45,7 @@ export function withChoiceOptions(command: Command): Command {
     .option('--init-swarm <address>', 'create a new swarm with this advertise address');
 }
 
-/** Options as choices; those that were not given are left out. */
+/** Converts the options to restore choices, omitting those that were not given. */
 export function choicesOf(options: ChoiceOptions): RestoreChoices {
   const { only, except, conflict, conflictOf, rename, accept, answer, initSwarm } = options;
   const answers: Pair[] = [
@@ -64,9 +64,10 @@ export function choicesOf(options: ChoiceOptions): RestoreChoices {
 }
 
 /**
- * Whoever names an object that is not in the backup has mistyped it, and would believe it restored or left out.
+ * Rejects options that name an object that is not in the backup. The name is probably mistyped, and the user would
+ * believe that the object was restored or left out.
  *
- * @throws `cli.unknownItem`; `core.unsupported` where the system is not restored object by object
+ * @throws `cli.unknownItem`; `core.unsupported` if the system can't restore individual objects
  */
 export function refuseUnknown(
   choices: RestoreChoices,
@@ -99,7 +100,7 @@ export function refuseUnknown(
   }
 }
 
-/** The same where a system is restored as a whole: only what the plan asks can be answered. */
+/** For a system that is only restored completely: rejects everything except answers to the plan's questions. */
 function refuseUnasked(
   { answers = {}, accept = [], ...objects }: RestoreChoices,
   payloads: readonly string[],
@@ -115,9 +116,9 @@ function refuseUnasked(
 }
 
 /**
- * Whoever answers what is not asked would believe it done so.
+ * Rejects answers to questions that the plan does not ask, because the user would believe that they took effect.
  *
- * @param what whose plan it is, for messages: "restore"
+ * @param operation for the error message, e.g. "restore"
  * @throws `cli.usage`
  */
 export function refuseUnaskedAnswers(
@@ -146,12 +147,11 @@ export function refuseUnaskedAnswers(
   }
 }
 
-/** A secret as `--secret` names it. */
+/** Converts a secret's ID to the name that `--secret` uses. */
 export function secretName(id: string): string {
   return id.startsWith('secret/') ? id.slice('secret/'.length) : id;
 }
 
-/** An object that nobody knows. */
 export function unknownItem(text: string, next?: string) {
   return cliErrors.unknownItem({
     message: `The backup does not contain "${text}".`,
@@ -159,19 +159,19 @@ export function unknownItem(text: string, next?: string) {
   });
 }
 
-/** Reads `kind:name`, again and again. */
+/** Parses a repeatable `kind:name` option. */
 export function selectors(text: string, before: ItemSelector[] = []): ItemSelector[] {
   const selector = parseSelector(text);
   if (selector === undefined) throw new InvalidArgumentError('Write KIND:NAME, e.g. stack:web.');
   return [...before, selector];
 }
 
-/** Collects the values of an option that may come again. */
+/** Collects the values of a repeatable option. */
 export function texts(text: string, before: string[] = []): string[] {
   return [...before, text];
 }
 
-/** Reads `name=value`, again and again. The name has no "="; the value may. */
+/** Parses a repeatable `name=value` option. Only the value may contain "=". */
 export function pairs(text: string, before: Pair[] = []): Pair[] {
   const at = text.indexOf('=');
   if (at < 1 || at === text.length - 1) throw new InvalidArgumentError('Write NAME=VALUE.');

@@ -15,19 +15,19 @@ export interface GlobalOptions {
   verbose?: boolean;
 }
 
-/** What one call of the command line works with. */
+/** Everything that one invocation of the command line works with. */
 export interface Cli {
   readonly terminal: Terminal;
   readonly services: Services;
   readonly out: Output;
   readonly context: RunContext;
-  /** Whether somebody is there to be asked. Never with --json. */
+  /** Whether the user can be prompted. Never true with --json. */
   readonly interactive: boolean;
-  /** Secrets the person typed, by what they are for, so that each is asked for once. */
+  /** The secrets that the user typed, by purpose, so that each is asked for only once. */
   readonly answers: Map<string, string>;
-  /** What the process ends with where nothing fails: `EXIT.done`, unless a command found otherwise. */
+  /** The exit code if nothing throws: `EXIT.done`, unless a command changes it. */
   readonly outcome: { exit: number };
-  /** Read once. */
+  /** Reads the configuration once, and caches it. */
   configuration(): Promise<Configuration>;
   operations(): Promise<Operations>;
 }
@@ -71,13 +71,13 @@ export function createCli(
   };
 }
 
-/** What a command does once its arguments are read. It throws for every end but a good one. */
+/** The body of a command, called with the parsed arguments. It throws on any failure. */
 export type Action<O> = (cli: Cli, args: string[], options: O) => Promise<void>;
 
-/** Makes an action into what commander calls. */
+/** Wraps an action as a handler for commander. */
 export type WithCli = <O>(action: Action<O>) => (...params: unknown[]) => Promise<void>;
 
-/** The same, and what the configuration hardly means is told of when it is first read. */
+/** Returns a `Cli` that prints the configuration's warnings when the configuration is first read. */
 export function withWarnings(cli: Cli): Cli {
   let read: Promise<Configuration> | undefined;
   const readAndTell = async () => {

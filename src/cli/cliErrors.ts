@@ -1,7 +1,7 @@
 import { CommanderError } from 'commander';
 import { errorTable, exitCode, toErrorInfo } from '../core/errors';
 
-/** A call of the command line itself. */
+/** Errors of the command line itself. */
 export const cliErrors = errorTable('cli', {
   /** The command line is wrong. */
   usage: { category: 'usage', next: 'Run "cluster-backup --help".' },
@@ -10,28 +10,28 @@ export const cliErrors = errorTable('cli', {
     category: 'usage',
     next: 'Create the file, or use another one with --config FILE or CLUSTER_BACKUP_CONFIG.',
   },
-  /** It must be confirmed and nobody can be asked. */
+  /** The action needs a confirmation, but there is no terminal to ask in. */
   confirmationNeeded: {
     category: 'usage',
     next: 'To continue without a prompt, add --yes.',
   },
   /** The confirmation was not typed. */
   notConfirmed: { category: 'cancelled', next: 'Nothing was changed.' },
-  /** The piece of an id names several backups. */
+  /** The partial ID matches several backups. */
   ambiguousBackup: { category: 'usage', next: 'Enter more characters of the ID.' },
-  /** The name is a file here and a backup as well. */
+  /** The name matches both a file in the current folder and a backup. */
   ambiguousSource: {
     category: 'usage',
     next: 'For the file in this folder, write ./NAME. For the backup, write its ID.',
   },
   /** An option names an environment variable that is not set. */
   variableMissing: { category: 'usage', next: 'Set the variable, or use another one.' },
-  /** `clusters` had no answer of a cluster within its time-out. */
+  /** A cluster did not respond to `clusters` within the timeout. */
   noAnswer: {
     category: 'failed',
     next: 'Check the address and the network, or wait longer with --timeout SECONDS.',
   },
-  /** An option names an object that the backup does not have; most likely it is mistyped. Nothing was changed. */
+  /** An option names an object that is not in the backup, probably because of a typo. Nothing was changed. */
   unknownItem: {
     category: 'usage',
     next: 'Remove it and add --dry-run: the plan lists every object in the backup with its ID.',
@@ -43,7 +43,7 @@ export const cliErrors = errorTable('cli', {
   },
   /** `compare` found a difference. */
   different: { category: 'failed', next: 'The lines above show the differences.' },
-  /** `doctor` found something wrong. */
+  /** `doctor` found a problem. */
   unwell: { category: 'failed', next: 'The messages above say what to do.' },
   /** `create --all` could not back up every cluster. */
   someFailed: { category: 'failed', next: 'The messages above say what failed and what to do.' },
@@ -54,7 +54,7 @@ export const cliErrors = errorTable('cli', {
   },
 });
 
-/** What the process ends with; part of the documented interface (docs/cli.md). */
+/** The exit codes. Part of the documented interface (docs/cli.md). */
 export const EXIT = {
   done: 0,
   failed: 1,
@@ -64,7 +64,10 @@ export const EXIT = {
   cancelled: 130,
 } as const;
 
-/** Exit code for whatever ended a command. Asking for help or the version is no error. */
+/**
+ * Returns the exit code for the error that ended a command. Commander also throws for --help and --version, which are
+ * not failures.
+ */
 export function exitCodeOf(error: unknown): number {
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.done : EXIT.usage;
   return exitCode(toErrorInfo(error).category);

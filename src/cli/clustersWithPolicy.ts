@@ -4,10 +4,10 @@ import { cliErrors } from './cliErrors';
 import { clusterNamed, invalid } from './configuration';
 
 /**
- * The cluster of that name, or every one with a policy.
+ * Returns the named cluster, or with `all` every cluster with a policy.
  *
- * @param options.without takes a cluster without a policy, too
- * @throws `cli.usage`, `core.unknownCluster`, `config.invalid` where its policy is no good
+ * @param options.without also accepts a named cluster without a policy
+ * @throws `cli.usage`, `core.unknownCluster`, `config.invalid` if the policy is invalid
  */
 export async function clustersWithPolicy(
   cli: Cli,

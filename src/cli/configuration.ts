@@ -11,25 +11,25 @@ import type { Output } from './output';
 import type { Services } from './services';
 import type { Terminal } from './terminal';
 
-/** The configuration that this call works with. */
+/** The configuration of this invocation. */
 export interface Configuration {
   file: string;
   clusters: readonly ClusterConfig[];
   /** Clusters that can't be used, and why. */
   problems: readonly ConfigProblem[];
-  /** What is used as it stands, and is hardly meant so. */
+  /** Settings that are used as written, but are probably mistakes. */
   warnings: readonly ConfigProblem[];
-  /** What to do when a cluster is not in it. */
+  /** Advice to show when a cluster is not found. */
   hint: string;
 }
 
-/** A vault of the configuration, and the clusters that keep their backups in it. */
+/** A configured vault, and the clusters that store their backups in it. */
 export interface ConfiguredVault {
   folder: string;
   clusters: readonly ClusterConfig[];
 }
 
-/** Where the configuration is, whether it is there or not. */
+/** Returns the path of the configuration file, whether or not it exists. */
 export async function configurationFile(
   services: Services,
   terminal: Terminal,
@@ -40,11 +40,11 @@ export async function configurationFile(
 }
 
 /**
- * Reads the configuration: `--config`, else `CLUSTER_BACKUP_CONFIG`, else the user's own file. One in the
- * current folder is never read by itself: whoever wrote a repository must not choose where tokens go.
+ * Reads the configuration: `--config`, else `CLUSTER_BACKUP_CONFIG`, else the user's own file. A file in the current
+ * folder is never read automatically, because the author of a repository must not choose where tokens are sent.
  *
- * @throws `cli.noConfiguration`; `config.invalid` when the file as a whole is no good, for its defaults
- *   (vault, encryption) would be others than what was meant
+ * @throws `cli.noConfiguration`; `config.invalid` if the file as a whole is invalid, because its defaults (vault,
+ *   encryption) would differ from the intended ones
  */
 export async function loadConfiguration(
   services: Services,
@@ -67,11 +67,7 @@ export async function loadConfiguration(
   return { file, clusters, problems, warnings, hint };
 }
 
-/**
- * The cluster of that name.
- *
- * @throws `core.unknownCluster`, `config.invalid`
- */
+/** @throws `core.unknownCluster`, `config.invalid` */
 export function clusterNamed(configuration: Configuration, name: string): ClusterConfig {
   const found = configuration.clusters.find((c) => c.name === name);
   if (found !== undefined) return found;
@@ -84,7 +80,7 @@ export function clusterNamed(configuration: Configuration, name: string): Cluste
   });
 }
 
-/** The vaults of all clusters, each once. */
+/** Returns the vaults of all clusters, without duplicates. */
 export function vaultsOf(configuration: Configuration): ConfiguredVault[] {
   const folders = new Set(configuration.clusters.map((c) => c.vault));
   return [...folders].map((folder) => ({
@@ -94,10 +90,10 @@ export function vaultsOf(configuration: Configuration): ConfiguredVault[] {
 }
 
 /**
- * Ends a command that covers all clusters, after its result: without the clusters that can't be read, that must not look
- * complete. Each of them is named.
+ * Reports every cluster with an invalid configuration. Commands that cover all clusters call this after printing their
+ * result, so that the result does not look complete.
  *
- * @throws `config.invalid` where there are some
+ * @throws `config.invalid` if there is such a cluster
  */
 export function refuseLeftOut(out: Output, { file, problems }: LeftOut): void {
   const [first, ...others] = problems;
@@ -107,7 +103,6 @@ export function refuseLeftOut(out: Output, { file, problems }: LeftOut): void {
 
 type LeftOut = Pick<Configuration, 'file' | 'problems'>;
 
-/** A problem of the file as an error. */
 export function invalid(file: string, problem: ConfigProblem): ClusterBackupError {
   return configErrors.invalid({ message: `${file}:${problem.line}: ${problem.message}` });
 }

@@ -2,9 +2,7 @@ import { isDeletedWithContainer } from '../app/container';
 import type { ClusterConfig } from '../core/config/parse';
 import type { Terminal } from './terminal';
 
-/**
- * Why backups will be lost that are in a default vault, which nobody has chosen; undefined where it is kept.
- */
+/** Returns a warning if the cluster uses the default vault, and that vault will be deleted with its container. */
 export async function containerVault(
   { env }: Pick<Terminal, 'env'>,
   { isDefaultVault, vault, file }: ClusterConfig,

@@ -9,20 +9,20 @@ import type { Operations } from '../app/operations';
 import type { RunContext } from '../core/ports';
 import type { Cli } from './cli';
 
-/** Backups of a cluster that are to be copied, and where to. */
+/** A cluster whose backups are to be copied, and the locations to copy them to. */
 export interface CopyJob {
   config: ClusterConfig;
   targets: readonly CopyTarget[];
 }
 
-/** @param report undefined where another process is copying there */
+/** @param report undefined if another process is copying to that location */
 type Tell<J> = (job: J, to: string, report: CopyReport | undefined) => Promise<void> | void;
 
 /**
- * Copies the missing backups of clusters to all of their locations at once, and to each location one cluster after the other:
- * none waits for a location that does not respond.
+ * Copies the missing backups of clusters to all locations in parallel, and to each location one cluster at a time. A
+ * location that does not respond delays no other.
  *
- * @param tell called with each result as soon as it is known
+ * @param onResult called with each result as soon as it is known
  * @returns the results of each job, in the order of its locations
  * @throws `core.cancelled`
  */
@@ -42,7 +42,7 @@ export async function copyToLocations<J extends CopyJob>(
     for (const { job, reports } of results) {
       const target = job.targets.find((one) => one.to === to);
       if (target === undefined) continue;
-      // Each attempt could take minutes: one is enough to know that nobody is there.
+      // An unreachable location is not tried again, because each attempt could take minutes.
       const report =
         silence === undefined
           ? await copyOne(operations, job, target, own)
@@ -53,7 +53,7 @@ export async function copyToLocations<J extends CopyJob>(
       await tell(job, to, report);
     }
   });
-  // Also when it is cancelled, each one has to clean up and release its locks.
+  // Waits even after a cancellation, because each copy has to clean up and release its locks.
   await Promise.all(copying);
   cli.out.clear();
   if (context.signal.aborted) {
@@ -80,7 +80,7 @@ async function copyOne(
     const reports = await operations.copyBackups(
       {
         ...{ vault, cluster: name, targets: [target] },
-        // To a location that was given by hand, backups are copied once: no policy deletes them there.
+        // Backups are copied only once to a location given with --to: no policy deletes them there.
         ...(targets === policy?.copies && { policy }),
       },
       context,

@@ -10,21 +10,21 @@ import { resolved } from './secrets';
 import { listed } from '../core/sheet';
 import type { ErrorInfo } from '../core/errors';
 
-/** A cluster of a system that keeps backups itself. */
+/** A cluster whose platform stores backups. */
 export interface HostedCluster {
   config: ClusterConfig;
   system: SystemDefinition;
-  /** What the system can do there. */
+  /** What the system can do with backups on the platform. */
   abilities: NonNullable<Capabilities['hosted']>;
   cluster: ResolvedCluster;
 }
 
-/** Narrows down where a backup is looked for. */
+/** Narrows the search for a backup. */
 export interface WhichOptions {
   group?: string;
 }
 
-/** Shortest piece of an id that names a backup. */
+/** The minimum length of a partial ID. */
 const SHORTEST_PIECE = 6;
 
 const NOT_ABLE = {
@@ -34,10 +34,10 @@ const NOT_ABLE = {
 } as const;
 
 /**
- * The cluster of that name, its secrets resolved.
+ * Returns the named cluster with its secrets resolved, if its platform stores backups.
  *
- * @param ability what is to be done there
- * @throws `core.unsupported`, `core.unknownCluster`, `cli.usage` for a group where there are none
+ * @param capability the action that the platform must support
+ * @throws `core.unsupported`, `core.unknownCluster`, `cli.usage` for --group on a platform without groups
  */
 export async function hostedCluster(
   cli: Cli,
@@ -70,9 +70,9 @@ export async function hostedCluster(
 }
 
 /**
- * The one backup that a text names.
+ * Returns the only backup that matches a text.
  *
- * @throws `core.unknownBackup` for none, and for several
+ * @throws `core.unknownBackup` if none or several match
  */
 function chosenHosted(
   { backups, warnings }: HostedListing,
@@ -102,7 +102,7 @@ function chosenHosted(
   throw coreErrors.unknownBackup({ message, next: `Use the full ID: ${found.id}.` });
 }
 
-/** All that a text may mean; the closest kind of match only. */
+/** Returns the backups that match a text. Only the most exact kind of match counts. */
 function matchHosted(
   backups: readonly HostedBackup[],
   text: string,
@@ -128,9 +128,9 @@ function matchHosted(
 }
 
 /**
- * The backup that a text names among those that a cluster's platform keeps.
+ * Finds the backup that matches a text on the platform of the named cluster.
  *
- * @throws as `hostedCluster` and `chosenHosted`
+ * @throws the errors of `resolveHostedCluster` and `selectHostedBackup`
  */
 export async function hostedBackup(
   cli: Cli,
@@ -145,7 +145,7 @@ export async function hostedBackup(
   return { ...of, hosted: chosenHosted(listing, name, text, options) };
 }
 
-/** Names it so that the platform need not search for it. */
+/** Includes the group, so that the platform does not have to search for the backup. */
 export function refOf({ id, group }: HostedBackup): HostedRef {
   return group === undefined ? { id } : { id, group };
 }
@@ -158,12 +158,12 @@ function instead({ restore, fetch }: HostedCluster['abilities'], cluster: string
   return `To see the details of a backup, run "cluster-backup hosted show ${cluster} ID".`;
 }
 
-/** A backup that a platform keeps, and whose it is. */
+/** A backup on a platform, and its cluster. */
 export interface FoundHosted extends HostedCluster {
   hosted: HostedBackup;
 }
 
-/** What a platform keeps of a cluster, or why that is not known. */
+/** A cluster's backups on the platform, or the error that prevented listing them. */
 export interface HostedList extends Partial<HostedListing> {
   config: ClusterConfig;
   system: SystemDefinition;
@@ -171,14 +171,12 @@ export interface HostedList extends Partial<HostedListing> {
   error?: ErrorInfo;
 }
 
-/** How long a list waits for platforms, in milliseconds. */
+/** How long a listing waits for platforms. */
 const PATIENCE_MS = 5000;
 
 /**
- * What platforms keep of all clusters, or of one. Nobody is asked for a secret, and whoever does not answer in time is
- * told as an error: what the vaults hold waits for no platform. It never fails.
- *
- * @param patience milliseconds
+ * Lists the backups on the platforms of all clusters, or of one. It never prompts for a secret and never fails. A
+ * platform that does not respond in time gets an `error`, so that it does not delay the vaults' backups.
  */
 export async function listHosted(
   cli: Cli,
@@ -207,7 +205,7 @@ export async function listHosted(
     } catch (cause) {
       cli.context.signal.throwIfAborted();
       const error = toErrorInfo(late.aborted ? silent(config) : cause);
-      // Where nothing was set up to ask, there is nothing to be told.
+      // A cluster that is not set up for its platform has nothing to report.
       return error.category === 'usage' && error.code !== 'config.secretMissing'
         ? []
         : [{ config, system, error }];
@@ -224,9 +222,9 @@ function silent({ name }: ClusterConfig) {
 }
 
 /**
- * The one backup of all platforms that a text names; undefined for none.
+ * Searches all platforms for the backup that matches a text. Returns undefined if there is none.
  *
- * @throws `core.unknownBackup` where it names several, or a platform could not be asked
+ * @throws `core.unknownBackup` if several match, or a platform could not be queried
  */
 export async function findHosted(cli: Cli, text: string): Promise<FoundHosted | undefined> {
   const lists = await listHosted(cli);
@@ -252,9 +250,9 @@ export async function findHosted(cli: Cli, text: string): Promise<FoundHosted | 
 }
 
 /**
- * Where backups are looked for that no vault holds: what the clusters keep on their platforms' side.
+ * Returns a hint to look on the platforms for a backup that no vault contains. Never fails.
  *
- * @returns undefined where no cluster of the configuration does; it never fails
+ * @returns undefined if no configured cluster stores its backups on a platform
  */
 export async function hostedHint(cli: Cli): Promise<string | undefined> {
   try {

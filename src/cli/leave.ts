@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** The signals that the command line answers itself. */
+/** The signals that the command line handles itself. */
 export const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** How long file calls under way are waited for, in milliseconds. */
+/** How long to wait for pending file operations. */
 const PATIENCE_MS = 5_000;
 
 /**
- * Ends this process with an exit code, and truly ends it: a file call that hangs in a dead share holds its thread, and
- * Node would wait for that thread for ever. Where such a call is left after five seconds, `warn` is told, and the
- * process is killed (SIGKILL, which a shell calls 137).
+ * Exits the process, even if a file operation hangs on a disconnected share: Node would wait forever for that thread.
+ * If an operation is still pending after five seconds, calls `warn` and kills the process (SIGKILL, exit code 137 in a
+ * shell).
  */
 export async function leave(code: number, warn: (text: string) => Promise<void>): Promise<never> {
   const end = Date.now() + PATIENCE_MS;
@@ -23,13 +23,13 @@ export async function leave(code: number, warn: (text: string) => Promise<void>)
   leaveNow(code);
 }
 
-/** Ends this process at once. Where a file call hangs, so does this; one more signal then ends it all the same. */
+/** Exits immediately. This hangs if a file operation hangs, but one more signal then ends the process. */
 export function leaveNow(code: number): never {
   for (const signal of SIGNALS) process.removeAllListeners(signal);
   process.exit(code);
 }
 
-/** A call that is under way, or a thread that makes some. */
+/** Whether a file operation is pending, or a worker thread that makes such calls is alive. */
 function hangs(): boolean {
   return process.getActiveResourcesInfo().some((name) => /^(FSReq|MessagePort$)/.test(name));
 }

@@ -8,7 +8,7 @@ import { realServices } from './services';
 import type { HangUp } from './services';
 import { flushed, processTerminal } from './terminal';
 
-// V8 counts the buffers that pass against our small heap: by itself it would collect all of it every 30 MB, which takes
+// V8 counts streamed buffers against the small heap. By default it would run a full collection every 30 MB, which takes
 // a quarter of a backup's time.
 setFlagsFromString('--heap-growing-percent=500');
 
@@ -20,11 +20,11 @@ const warn = async (text: string): Promise<void> => {
 };
 const hangUp: HangUp = { listener: undefined };
 
-/** The window in which this runs was closed: the same signal as the one that asks for the configuration to be read anew. */
+/** Whether the terminal window was closed. That sends SIGHUP, the same signal that asks to reload the configuration. */
 const hasLostConsole = () =>
   process.platform === 'win32' || (terminal.isTerminal.stderr && !isatty(2));
 
-// The first signal cancels and clears up; the second one ends at once.
+// The first signal cancels and cleans up. The second one exits immediately.
 for (const signal of SIGNALS) {
   process.on(signal, () => {
     if (signal === 'SIGHUP' && hangUp.listener !== undefined && !hasLostConsole()) {

@@ -13,18 +13,18 @@ import { flushed } from './terminal';
 export interface NewBackup {
   config: ClusterConfig;
   id: string;
-  /** The platform stores it: it is not copied. */
+  /** A backup on the platform is not copied. */
   isHosted: boolean;
 }
 
-/** An agent that did nothing for a cluster for so long (ms) is none to rely on. */
+/** An agent that has done nothing for a cluster for this long is assumed to be gone. */
 const AGENT_MS = 2 * 86_400_000;
 
 /**
- * Copies new backups to the locations of the configuration, and says how that went: the backups themselves are made and
- * reported, whatever happens here.
+ * Copies new backups to the configured locations, and prints the results. The backups are already made and reported,
+ * whatever happens here.
  *
- * @throws `core.cancelled`, which says what is kept
+ * @throws `core.cancelled`, with a message that says what is kept
  */
 export async function copyNewBackups(cli: Cli, made: readonly NewBackup[]): Promise<void> {
   const jobs = made.flatMap((backup) => {
@@ -32,7 +32,7 @@ export async function copyNewBackups(cli: Cli, made: readonly NewBackup[]): Prom
     return targets.length === 0 ? [] : { ...backup, targets };
   });
   if (jobs.length === 0) return;
-  // Whoever reads the results has them before the first location is asked.
+  // A reader of stdout gets the results before the first location is contacted.
   await flushed(cli.terminal.stdout);
   try {
     await copyToLocations(cli, jobs, (job, to, report) => tellCopy(cli, job, to, report));
@@ -70,7 +70,10 @@ async function tellCopy(
   out.alert(`${result} ${error.message} ${later}`);
 }
 
-/** What ends a command that was cancelled after it had made backups: they are kept, with the copies that are done. */
+/**
+ * Returns the error for a command that was cancelled after making backups. It lists the backups and finished copies
+ * that are kept.
+ */
 export async function cancelled(cli: Cli, made: readonly NewBackup[]): Promise<ClusterBackupError> {
   const kept = await Promise.all(made.map((backup) => keptText(cli, backup)));
   const message = ['Cancelled.', ...kept.map(({ text }) => text)].join(' ');
@@ -105,7 +108,7 @@ function targetsOf({ config, isHosted }: NewBackup) {
   return isHosted ? [] : (config.policy?.copies ?? []);
 }
 
-/** Whether an agent, or an editor that runs the schedules, works for a cluster: its activities say so. */
+/** Whether the activity log shows that an agent or editor runs the cluster's schedules. */
 async function hasAgent(cli: Cli, { name }: ClusterConfig): Promise<boolean> {
   const folder = dirname((await cli.configuration()).file);
   const since = cli.context.clock.now().getTime() - AGENT_MS;

@@ -4,10 +4,10 @@ import type { Cli } from './cli';
 import { chooseSource, decryptionOf } from './source';
 import type { ChosenSource, DecryptionOptions } from './source';
 
-/** Entries that are asked for at once: the rest comes in further pages. */
+/** The number of entries that are requested at once. */
 const PAGE = 10_000;
 
-/** A backup that one looks into. */
+/** A backup that is open for browsing. */
 export interface OpenedContents {
   source: ChosenSource;
   operations: Operations;
@@ -15,9 +15,9 @@ export interface OpenedContents {
 }
 
 /**
- * Opens a backup, a file or, as `-`, what comes from standard input. It closes with the process.
+ * Opens a backup, a file or standard input (`-`). It stays open until the process exits.
  *
- * @throws as `chooseSource`, `decryptionOf` and `contentsOpen`
+ * @throws the errors of `resolveSource`, `resolveSourceDecryption` and `contentsOpen`
  */
 export async function openContents(
   cli: Cli,
@@ -31,7 +31,6 @@ export async function openContents(
   return { source, operations, session };
 }
 
-/** All pages of a long answer. */
 export async function allPages<T>(
   ask: (query: ContentsQuery) => Promise<{ next?: string; items: readonly T[] }>,
 ): Promise<T[]> {

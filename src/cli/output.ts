@@ -9,17 +9,17 @@ import type { Sheet } from '../core/sheet';
 import { renderResult, renderSheet } from './renderSheet';
 
 export interface OutputOptions {
-  /** Machines read: stdout holds one JSON document, stderr JSON lines. */
+  /** Prints one JSON document to stdout, and JSON lines to stderr. */
   json: boolean;
-  /** Nothing but results and errors. */
+  /** Prints only results and errors. */
   quiet: boolean;
-  /** The log and the details of errors as well. */
+  /** Also prints the log and the details of errors. */
   verbose: boolean;
 }
 
 /**
- * All that a command prints. Results go to stdout, the rest to stderr; secrets that were used are taken out
- * of both.
+ * Prints all output of a command. Results go to stdout, everything else to stderr. Secrets that were used are masked in
+ * both.
  */
 export class Output {
   private readonly secrets = new Set<string>();
@@ -42,41 +42,41 @@ export class Output {
     }
   }
 
-  /** From now on this value is never printed. */
+  /** Masks this value in all later output. */
   hide(secret: string): void {
     this.secrets.add(secret);
   }
 
-  /** A result for people; says nothing with --json. */
+  /** Prints a result as text. Does nothing with --json. */
   text(text: string): void {
     if (!this.options.json) this.write(this.terminal.stdout, printable(this.masked(text)));
   }
 
-  /** A sheet, or a part of one, for people; says nothing with --json. */
+  /** Prints a sheet or a part of one. Does nothing with --json. */
   sheet(sheet: Partial<Sheet>, now = new Date()): void {
     if (!this.options.json) this.text(this.sheetText(sheet, now));
   }
 
-  /** The result of a command in a line, and its remarks; says nothing with --json. */
+  /** Prints a command's result as one line, and its remarks. Does nothing with --json. */
   result(sheet: Sheet): void {
     const { lines, remarks } = renderResult(sheet);
     this.text(`${lines.join('\n')}\n`);
     for (const remark of remarks) this.note(remark);
   }
 
-  /** A sheet as wide as the terminal. Secrets are masked first, because wrapping could split them. */
+  /** Renders a sheet at the terminal's width. Secrets are masked first, because wrapping could split them. */
   sheetText(sheet: Partial<Sheet>, now = new Date()): string {
     const width = this.terminal.isTerminal.stdout ? this.terminal.columns() : Infinity;
     const masked = this.secrets.size === 0 ? sheet : (JSON.parse(this.maskedJson(sheet)) as Sheet);
     return renderSheet(masked, { width, now });
   }
 
-  /** A result that has a form of its own and is printed as it is. */
+  /** Prints a result unchanged, without masking. */
   raw(text: string | Uint8Array): void {
     this.write(this.terminal.stdout, text);
   }
 
-  /** A result for machines; says nothing without --json. */
+  /** Prints a result as JSON. Does nothing without --json. */
   document(value: unknown): void {
     if (this.options.json) this.write(this.terminal.stdout, `${this.maskedJson(value)}\n`);
   }
@@ -89,7 +89,7 @@ export class Output {
     );
   }
 
-  /** Something to know on the way, for people only. */
+  /** Prints a side note to stderr. Does nothing with --json or --quiet. */
   note(text: string): void {
     if (this.options.json || this.options.quiet) return;
     this.write(this.terminal.stderr, `${printable(this.masked(text))}\n`);
@@ -99,13 +99,13 @@ export class Output {
     if (!this.options.quiet) this.alert(message);
   }
 
-  /** A warning that nobody may miss, with --quiet neither: it changes what the result is worth. */
+  /** Prints a warning even with --quiet, because it affects how far the result can be trusted. */
   alert(message: string): void {
     if (this.options.json) this.line({ type: 'warning', message: this.masked(message) });
     else this.message('Warning:', 33, message);
   }
 
-  /** A line of a log that is the very output of a command, as that of the agent. */
+  /** Prints a timestamped line, for a command whose main output is a log, such as the agent. */
   entry(at: Date, level: keyof Log, message: string): void {
     const { json, quiet, verbose } = this.options;
     if (level === 'debug' ? !verbose : level === 'info' && quiet) return;
@@ -117,7 +117,7 @@ export class Output {
     }
   }
 
-  /** What failed, where and why; what to do now; the code in brackets. */
+  /** Prints an error's message, its code in brackets, and what to do next. */
   error(info: ErrorInfo): void {
     const detail = this.options.verbose ? info.detail : undefined;
     if (this.options.json) {
@@ -144,8 +144,8 @@ export class Output {
   };
 
   /**
-   * What operations log. Errors show with --verbose only: the one that matters ends the command and is
-   * printed then.
+   * The log for operations. Errors are only shown with --verbose, because the error that ends the command is printed
+   * anyway.
    */
   readonly log: Log = {
     debug: (message) => this.logged('debug', message),
@@ -154,7 +154,7 @@ export class Output {
     error: (message) => this.logged('error', message),
   };
 
-  /** Takes the progress line away. */
+  /** Removes the progress line. */
   clear(): void {
     this.bar?.clear();
   }

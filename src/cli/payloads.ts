@@ -11,11 +11,10 @@ import { cliErrors } from './cliErrors';
 import { fromVariable } from './secrets';
 import { atMinimumRate } from '../vault/reader';
 
-/** Bytes; more than any system takes for one secret. */
+/** More than any system accepts for one secret. */
 const LIMIT = 1 << 20;
 const HIDDEN_LINES = 200;
 const HIDDEN_LENGTH = 8;
-/** Means stdin. */
 const STDIN = '-';
 
 export interface PayloadOptions {
@@ -23,7 +22,10 @@ export interface PayloadOptions {
   secretEnv?: [name: string, variable: string][];
 }
 
-/** The options that give what a backup can't hold. No secret itself stands on the command line. */
+/**
+ * Adds the options for the secret values that a backup can't contain. The values themselves never appear on the command
+ * line.
+ */
 export function withPayloadOptions(command: Command): Command {
   return command
     .option(
@@ -39,9 +41,9 @@ export function withPayloadOptions(command: Command): Command {
 }
 
 /**
- * The payloads by the id of the change, base64. Files are taken byte for byte.
+ * Returns the secret values as base64, by the ID of the change. Files are read byte for byte.
  *
- * @param options.canAsk whether somebody is still to be asked: then stdin is theirs
+ * @param options.canAsk whether the user may still be prompted, which needs stdin
  * @throws `cli.usage`, `cli.variableMissing`, `config.unreadable`
  */
 export async function readPayloads(
@@ -77,7 +79,7 @@ export async function readPayloads(
   return payloads;
 }
 
-/** A secret is named by its name, as `--secret` says what it is; its id does as well. */
+/** Accepts a secret's name or its full ID. */
 function payloadId(name: string): string {
   return name.startsWith('secret/') ? name : `secret/${name}`;
 }
@@ -94,7 +96,7 @@ function checked(cli: Cli, name: string, bytes: Buffer): string {
       'Check that it is the right file.',
     );
   }
-  // Nothing prints it; should an engine's answer hold it, it is taken out. Shorter lines are ordinary words.
+  // Masks the value in case an engine's response contains it. Shorter lines may be ordinary words, and are not masked.
   for (const line of bytes.toString('utf8').split('\n').slice(0, HIDDEN_LINES)) {
     if (line.trim().length >= HIDDEN_LENGTH) cli.out.hide(line.trim());
   }

@@ -6,7 +6,10 @@ import type { PolicyFacts } from '../sheets/backup';
 import type { FoundBackup } from './backups';
 import type { Cli } from './cli';
 
-/** By the backups' ids; nothing of clusters without a policy, and of those whose policy is about the platform's side. */
+/**
+ * Returns the policy's decisions by backup ID. Skips clusters without a policy, and those whose policy applies to
+ * backups on the platform.
+ */
 export async function policyFacts(
   cli: Cli,
   found: readonly FoundBackup[],

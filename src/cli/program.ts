@@ -34,10 +34,10 @@ import { verifyCommand } from './commands/verify';
 import { withWarnings } from './cli';
 
 export interface ProgramHooks {
-  /** Makes what the actions work with, once the options are known. */
+  /** Creates the `Cli` for the actions, once the options are parsed. */
   cli(global: GlobalOptions): Cli;
   writeOut(text: string): void;
-  /** Help for who gave no command; errors are thrown instead. */
+  /** Prints the help when no command was given. Errors are thrown instead. */
   writeErr(text: string): void;
 }
 
@@ -76,7 +76,9 @@ const COMMANDS = [
   completionCommand,
 ];
 
-/** The whole of `cluster-backup`, ready to parse. Throws `CommanderError` instead of ending the process. */
+/**
+ * Creates the `cluster-backup` program with all commands. It throws `CommanderError` instead of exiting the process.
+ */
 export function createProgram(hooks: ProgramHooks): Command {
   const program = new Command('cluster-backup')
     .description('Back up clusters. Browse, verify and restore the backups.')
@@ -92,7 +94,7 @@ export function createProgram(hooks: ProgramHooks): Command {
     .configureOutput({
       writeOut: (text) => hooks.writeOut(text),
       writeErr: (text) => hooks.writeErr(text),
-      // Errors are told in one place, in our own form.
+      // `runCli` prints all errors, in the project's own format.
       outputError: () => undefined,
     })
     .exitOverride()
@@ -116,7 +118,7 @@ export function createProgram(hooks: ProgramHooks): Command {
   return program;
 }
 
-/** What people do with a command, shown below its help. */
+/** The examples that are shown below each command's help. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   clusters: ['clusters'],
   create: ['create prod --label before-upgrade', 'create --all --quiet'],

@@ -7,9 +7,9 @@ import type { Terminal } from './terminal';
 import { printable } from '../text/escape';
 
 /**
- * Asks the person for one line. Undefined when the input ends instead of answering.
+ * Prompts for one line. Returns undefined if the input ends without an answer.
  *
- * @param hidden the answer is not shown as it is typed
+ * @param options.hidden does not echo the answer
  * @throws `core.cancelled` on Ctrl-C and when the signal is aborted
  */
 export async function ask(
@@ -20,7 +20,7 @@ export async function ask(
   const { hidden, signal } = options;
   throwIfCancelled(signal);
   const { stderr } = terminal;
-  // The answer would be echoed to the output that readline is given.
+  // readline echoes the answer to its output, so a hidden prompt discards that output.
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   const lines = createInterface({
     input: terminal.stdin(),
@@ -28,7 +28,7 @@ export async function ask(
     terminal: true,
     historySize: 0,
   });
-  // Only now: what is typed before readline has the terminal is echoed by the terminal itself.
+  // Prints the question only now: until readline controls the terminal, the terminal itself echoes what is typed.
   if (hidden) stderr.write(printable(question));
   else {
     lines.setPrompt(printable(question));
@@ -49,7 +49,7 @@ export async function ask(
 }
 
 /**
- * Whoever is not asked must have said --yes. To be called before anything is read or changed.
+ * Requires --yes if the user can't be prompted. Call this before anything is read or changed.
  *
  * @throws `cli.confirmationNeeded`
  */
@@ -59,9 +59,9 @@ export function needConfirmation(cli: Cli, yes: boolean | undefined, what: strin
 }
 
 /**
- * Has the person type a word, unless they said --yes.
+ * Asks the user to type a word, unless --yes was given.
  *
- * @throws `cli.notConfirmed` for anything else than that word
+ * @throws `cli.notConfirmed` for any other input
  */
 export async function confirmByTyping(
   cli: Cli,

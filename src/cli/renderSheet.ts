@@ -11,12 +11,12 @@ export interface Layout {
   now: Date;
 }
 
-/** A longer text sticks out of its column: padded to its length, 20,000 rows would not fit into a string. */
+/** A longer text overflows its column. If 20,000 rows were padded to its length, they would not fit into a string. */
 const WIDEST = 200;
 const widthOf = (texts: string[]) => longest(texts.filter(({ length }) => length <= WIDEST));
 const oneLine = (text: string) => printable(text.includes('\n') ? text.replace(/\s+/g, ' ') : text);
 
-/** A sheet, or a part of one, as text for a terminal. */
+/** Renders a sheet, or a part of one, as text for a terminal. */
 export function renderSheet(sheet: Partial<Sheet>, layout: Layout): string {
   const figures = listed(sheet.figures).map((figure) => figure.join(' '));
   const blocks = [
@@ -32,7 +32,7 @@ export function renderSheet(sheet: Partial<Sheet>, layout: Layout): string {
 }
 
 /**
- * The result of a command, never wrapped: scripts search in it. Warnings are left out.
+ * Renders the result of a command, without warnings. It is never wrapped, because scripts search in it.
  *
  * @returns `lines` for stdout: one line, and the names and paths to copy; `remarks` for stderr
  */
@@ -143,7 +143,7 @@ function noticeLines(notice: Notice, layout: Layout): string[] {
   ];
 }
 
-/** Questions and actions, as what to type. */
+/** Renders questions and actions as the options or commands to type. */
 function optionLines({ questions, actions }: Pick<Notice, 'questions' | 'actions'>): string[] {
   const asked = listed(questions).flatMap(({ title, options = [], flag }) => {
     const values = options.flatMap(({ value }) => value || []).join(', ');

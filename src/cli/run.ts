@@ -9,10 +9,10 @@ import type { Services } from './services';
 import type { Terminal } from './terminal';
 
 /**
- * One call of the command line from arguments to exit code. Errors are printed here, and nowhere else.
+ * Runs one invocation of the command line, and returns its exit code. This is the only place that prints errors.
  *
  * @param argv without program and script
- * @param signal aborted when the person cancels
+ * @param signal aborted when the user cancels
  */
 export async function runCli(
   argv: readonly string[],
@@ -34,7 +34,7 @@ export async function runCli(
   } catch (error) {
     const code = exitCodeOf(error);
     if (code === EXIT.done) return code;
-    // What could not be parsed left no options behind; the ones that shape the output are looked up.
+    // If parsing failed, there are no options, so the output options are taken directly from argv.
     const out = cli?.out ?? new Output(terminal, outputOptions(argv));
     out.clear();
     out.error(toErrorInfo(error instanceof CommanderError ? usageError(error, argv) : error));

@@ -11,9 +11,9 @@ import type { TriedBackup } from '../app/passphraseOperations';
 import { ask } from './prompt';
 
 /**
- * A cluster with all its secrets, to be talked to.
+ * Resolves all secrets of a cluster, so that it can be connected to.
  *
- * @param options.ask whether the person may be asked for a stored secret
+ * @param options.ask whether the user may be prompted for a stored secret
  * @throws `config.secretMissing`, `config.unreadable`
  */
 export async function resolved(
@@ -29,7 +29,7 @@ async function resolve(cli: Cli, cluster: ClusterConfig, lookup: SecretLookup) {
   return resolveCluster(cluster, await systemOf(cli, cluster), lookup);
 }
 
-/** Only what opens a cluster's backups: no token is looked up for it. */
+/** Resolves only the secrets that open a cluster's backups, not its tokens. */
 export async function resolvedDecryption(cli: Cli, cluster: ClusterConfig) {
   const system = await systemOf(cli, cluster);
   const connection = Object.fromEntries(
@@ -38,11 +38,14 @@ export async function resolvedDecryption(cli: Cli, cluster: ClusterConfig) {
   return (await resolve(cli, { ...cluster, connection }, secretLookup(cli, true))).decryption;
 }
 
-/** What goes into a cluster as it is; and a passphrase, which is tried as it is first. */
+/**
+ * The options whose values are used unchanged: secrets that are written to a cluster, and passphrases, which are first
+ * tried unchanged.
+ */
 const AS_IT_IS = ['--secret-env', '--passphrase-env'];
 
 /**
- * The value of an environment variable that an option names.
+ * Reads a secret from the environment variable that an option names.
  *
  * @throws `cli.variableMissing`, `config.badSecret`
  */
@@ -69,14 +72,15 @@ async function systemOf(cli: Cli, cluster: ClusterConfig) {
   });
 }
 
-/** How the person is asked for a secret that is not there; undefined when they give up. */
+/** Prompts for a missing secret. Returns undefined if the user gives up. */
 type AskSecret = (cli: Cli, need: SecretNeed) => Promise<string | undefined>;
 
 /**
- * `{env}` from the environment or a file that it names; `{secret}` from its variable, else the person is asked where
- * that is allowed. It throws `config.secretMissing`, `config.badSecret`.
+ * Creates the lookup for secrets. `{env}` is read from the variable, or from a file that the environment names.
+ * `{secret}` is read from its variable, or else prompted for if that is allowed. The lookup throws
+ * `config.secretMissing`, `config.badSecret`.
  *
- * @param asking for passphrases with which something is encrypted: asks so that no mistyped one is used
+ * @param askForPassphrase the prompt for passphrases that will encrypt something, which must catch typos
  */
 export function secretLookup(
   cli: Cli,
@@ -90,7 +94,7 @@ export function secretLookup(
     const { reference } = need;
     const variable = variableOf(need);
     let value = await environmentSecret(env, variable);
-    // What was typed for one address is not sent to another.
+    // A secret that was typed for one address is not sent to another.
     const purpose = `${variable} ${need.binding}`;
     if (!value && 'secret' in reference) value = cli.answers.get(purpose);
     if (!value && 'secret' in reference && mayAsk && cli.interactive) {
@@ -120,14 +124,14 @@ function missing(need: SecretNeed, variable: string, value: string | undefined) 
   });
 }
 
-/** Asks for a secret, unseen; undefined when nothing is given. */
+/** Prompts for a secret without echo. Returns undefined if there is no answer. */
 async function askSecret(cli: Cli, { title }: SecretNeed): Promise<string | undefined> {
   return hidden(cli, `${title.charAt(0).toUpperCase()}${title.slice(1)}: `);
 }
 
 /**
- * Asks for a passphrase with which something is encrypted. It has to open the newest backup, or is typed twice: what
- * was mistyped would be known to nobody.
+ * Prompts for a passphrase that will encrypt something. It must open the newest backup or be typed twice, because
+ * nobody would know a mistyped passphrase.
  */
 async function askPassphrase(cli: Cli, need: SecretNeed): Promise<string | undefined> {
   for (;;) {
@@ -155,7 +159,7 @@ async function askPassphrase(cli: Cli, need: SecretNeed): Promise<string | undef
   }
 }
 
-/** The newest backup with a passphrase, and whether this one opens it; undefined where there is none to try. */
+/** Tries a passphrase on the newest backup that has one. Returns undefined if there is no such backup to try. */
 async function newestBackup(
   cli: Cli,
   { opens }: SecretNeed,

@@ -7,43 +7,46 @@ import type { UserFolders } from '../app/userFolders';
 import type { ParsedConfig } from '../core/config/parse';
 import type { Terminal } from './terminal';
 
-/** What runs an operation, for the journal. */
+/** What runs an operation, for the activity log. */
 export type Runner = 'command line' | 'agent';
 
 export type EncryptionKind = 'none' | 'passphrase' | 'openpgp';
 
-/** What the commands work with. Each part loads when it is first used, so that `--help` is quick. */
+/** The dependencies of the commands. Each loads when it is first used, so that `--help` is fast. */
 export interface Services {
   readonly clock: Clock;
   folders(): Promise<UserFolders>;
   systems(): Promise<readonly SystemDefinition[]>;
-  /** Undefined when the file is not there. @param log gets what is wrong with the default vault */
+  /**
+   * Returns undefined if the file does not exist.
+   *
+   * @param log receives problems with the default vault
+   */
   readConfig(file: string, log: Log): Promise<ParsedConfig | undefined>;
   /**
-   * @param as what runs them, for the journal
-   * @param file the configuration that they go by
+   * @param runner recorded in the activity log
+   * @param file the configuration file that the operations use
    */
   operations(as: Runner, file: string): Promise<Operations>;
   /** @param location a folder, or the address of copies */
   openVault(location: string, log: Log): Promise<Vault>;
   activities(): Promise<ActivityStore>;
-  /** How a file is encrypted, from its first bytes. */
+  /** Detects a file's encryption from its first bytes. */
   detectEncryption(path: string): Promise<EncryptionKind>;
-  /** Who runs this, for the journal. */
+  /** Describes who runs this process, for the activity log. */
   owner(as?: Runner): Promise<string>;
-  /** From now on SIGHUP calls this instead of cancelling; gives back what undoes it. */
+  /** Makes SIGHUP call the listener instead of cancelling. Returns a function that undoes this. */
   onHangUp(listener: () => void): () => void;
 }
 
-/** Enough to tell an OpenPGP message. */
+/** Enough to recognize an OpenPGP message. */
 const HEAD_BYTES = 4096;
 
-/** Who is called by SIGHUP; undefined: it cancels. */
+/** The listener for SIGHUP. Without one, SIGHUP cancels the command. */
 export interface HangUp {
   listener: (() => void) | undefined;
 }
 
-/** The real parts. */
 export function realServices(terminal: Terminal, hangUp: HangUp): Services {
   const clock = { now: () => new Date() };
   const folders = async () => (await import('../app/userFolders')).userFolders(terminal.env);

@@ -4,7 +4,7 @@ import { sheetCluster, type SheetCluster } from '../core/recoverySheet';
 import type { Cli } from './cli';
 import { resolvedDecryption } from './secrets';
 
-/** What the recovery sheet says of a cluster now. @param withSecret includes its passphrase */
+/** Collects a cluster's current data for the recovery sheet. */
 export async function sheetOf(
   cli: Cli,
   config: ClusterConfig,

@@ -20,26 +20,26 @@ import { ask } from './prompt';
 import { fromVariable, resolvedDecryption } from './secrets';
 import type { EncryptionKind } from './services';
 
-/** What FILE|BACKUP means. */
+/** The backup or file that a FILE|BACKUP argument refers to. */
 export interface ChosenSource {
   ref: SourceRef;
   /** The backup's file name, or the path as given. */
   name: string;
-  /** Absolute path of the bytes. */
+  /** The absolute path of the file. */
   path: string;
   backup?: FoundBackup;
 }
 
-/** How to open what is encrypted, from the command line. */
+/** The options for opening encrypted backups. */
 export interface DecryptionOptions {
   passphraseEnv?: string;
   privateKey?: string;
 }
 
 /**
- * Finds out what FILE|BACKUP means: `-` is standard input. With a path separator it is a file, without one a backup or else a file
- * of the current folder. A name that is both is refused: restoring the wrong one can't be undone. A path that
- * leads to a backup of a vault means that backup, with all that is known of it.
+ * Resolves a FILE|BACKUP argument. `-` is standard input. A text with a path separator is a file. Any other text is a
+ * backup, or else a file in the current folder. A name that matches both is refused, because restoring the wrong one
+ * can't be undone. A path to a file in a vault resolves to that backup, with its manifest.
  *
  * @throws `core.unknownBackup`, `cli.ambiguousBackup`, `cli.ambiguousSource`, `config.unreadable`
  */
@@ -65,7 +65,7 @@ export async function chooseSource(cli: Cli, text: string): Promise<ChosenSource
   try {
     found = await lookForBackup(cli, text, { adopt: real === undefined });
   } catch (error) {
-    // Without a configuration there is no vault, and a file is all it can be.
+    // Without a configuration there is no vault, so the text can only be a file.
     if (real === undefined || !isNoConfiguration(error)) throw error;
   }
   if (real === undefined) {
@@ -87,8 +87,8 @@ export async function chooseSource(cli: Cli, text: string): Promise<ChosenSource
 }
 
 /**
- * What opens a source: the passphrase that `--passphrase-env` names, else what the configuration has for the
- * cluster it belongs to, else the person is asked.
+ * Gets the secrets that open a source: from `--passphrase-env`, else from the configuration of its cluster, else from a
+ * prompt.
  *
  * @throws `config.secretMissing`, `cli.variableMissing`, `config.unreadable`
  */
@@ -136,13 +136,13 @@ export async function decryptionOf(
   return { passphrase };
 }
 
-/** Standard input is read once: what it is encrypted with shows when it is opened. */
+/** Standard input can only be read once, so its encryption is inferred from the options until it is opened. */
 function kindGiven({ privateKey, passphraseEnv }: DecryptionOptions): EncryptionKind {
   if (privateKey !== undefined) return 'openpgp';
   return passphraseEnv === undefined ? 'none' : 'passphrase';
 }
 
-/** @throws `core.unknownBackup`, what keeps the place from being read */
+/** @throws `core.unknownBackup`, or the error of an unreadable location */
 async function copySource(cli: Cli, text: string): Promise<ChosenSource> {
   const { address, cluster, file } = splitAddress(text) ?? { address: text, cluster: '', file: '' };
   const vault = await cli.services.openVault(address, cli.context.log);
@@ -176,7 +176,7 @@ export function backupSource(found: FoundBackup): ChosenSource {
   };
 }
 
-/** The backup whose bytes lie at this path. A file needs no configuration, so none is no error. */
+/** Finds the backup that is stored at this path. A missing configuration is not an error, because a file needs none. */
 async function backupAt(cli: Cli, real: string): Promise<FoundBackup | undefined> {
   try {
     const { found } = await listBackups(cli, { adopt: false });
@@ -191,7 +191,7 @@ async function backupAt(cli: Cli, real: string): Promise<FoundBackup | undefined
   return undefined;
 }
 
-/** The configured cluster a source belongs to: its manifest's, or that in whose folder the file lies. */
+/** Finds a source's cluster in the configuration: by its manifest, or by the cluster folder that contains the file. */
 export async function clusterOf(
   cli: Cli,
   source: ChosenSource,
@@ -218,7 +218,7 @@ export async function clusterOf(
   return undefined;
 }
 
-/** The real path of a regular file; undefined when there is none. */
+/** Returns the real path of a regular file, or undefined if there is no such file. */
 async function realFile(path: string): Promise<string | undefined> {
   try {
     return (await stat(path)).isFile() ? await realpath(path) : undefined;
@@ -238,7 +238,7 @@ function isUsage(error: unknown): error is Error {
 export const SOURCE_HELP =
   'a backup (ID, at least 6 characters of its start or end, or file name), the path of a file, or - for standard input';
 
-/** The options of every command that opens what may be encrypted. */
+/** Adds the options for commands that may open encrypted backups. */
 export function withDecryptionOptions(command: Command): Command {
   return command
     .option('--passphrase-env <name>', 'environment variable with the passphrase')
@@ -248,7 +248,7 @@ export function withDecryptionOptions(command: Command): Command {
     );
 }
 
-/** A source as `--json` has it. Fields may be added, never changed. */
+/** A source in the `--json` output. Fields may be added, never changed. */
 export interface SourceDocument {
   name: string;
   path: string;

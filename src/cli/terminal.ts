@@ -1,11 +1,11 @@
 import { isatty } from 'node:tty';
 import type { Readable, Writable } from 'node:stream';
 
-/** The process as a command sees it, so that tests can stand in for it. */
+/** The parts of the process that a command uses, so that tests can mock them. */
 export interface Terminal {
   readonly stdout: Writable;
   readonly stderr: Writable;
-  /** Touched only when somebody is asked: reading from it keeps the process alive. */
+  /** Call this only when input is needed: reading from stdin keeps the process alive. */
   stdin(): Readable;
   readonly isTerminal: { stdin: boolean; stdout: boolean; stderr: boolean };
   /** Width of stderr in characters. */
@@ -14,7 +14,10 @@ export interface Terminal {
   readonly cwd: string;
 }
 
-/** The real process. A reader that closes its end early (`| head`) ends nothing: the rest is dropped. */
+/**
+ * Returns the real process's terminal. If a reader closes its pipe early (`| head`), the command continues and the
+ * remaining output is dropped.
+ */
 export function processTerminal(): Terminal {
   return {
     stdout: tolerant(process.stdout),
@@ -33,7 +36,7 @@ function tolerant(stream: NodeJS.WriteStream): NodeJS.WriteStream {
   return stream;
 }
 
-/** Resolves once all that was written has left the process, or can't any more. */
+/** Resolves once all written data has left the process, or the stream has closed or failed. */
 export function flushed(stream: Writable): Promise<void> {
   return new Promise((resolve) => {
     if (stream.destroyed || stream.writableEnded || stream.errored) resolve();

@@ -1,7 +1,6 @@
 import type { ProgressUpdate } from '../core/ports';
 import { bytesText } from '../text/figures';
 
-/** Redraws a second, at most. */
 const REDRAWS = 10;
 const BAR = 20;
 const CLEAR = '\r\x1b[K';
@@ -9,11 +8,11 @@ const CLEAR = '\r\x1b[K';
 export interface ProgressOptions {
   write(text: string): void;
   columns(): number;
-  /** Milliseconds, from any start. */
+  /** The time in milliseconds, from any origin. */
   now(): number;
 }
 
-/** One line at the bottom of a terminal that says what runs, how far it is and how fast. */
+/** The line at the bottom of a terminal that shows the current phase, its progress and its rate. */
 export class TerminalProgress {
   private drawn = false;
   private lastDraw = -Infinity;
@@ -23,7 +22,7 @@ export class TerminalProgress {
 
   constructor(private readonly options: ProgressOptions) {}
 
-  /** Notes how far it is; a new phase shows at once. */
+  /** Redraws the line at a limited rate. A new phase is shown immediately. */
   update(update: ProgressUpdate): void {
     const now = this.options.now();
     const newPhase = update.phase !== this.phase;
@@ -44,7 +43,7 @@ export class TerminalProgress {
     this.drawn = true;
   }
 
-  /** Takes the line away, so that something else can be printed. */
+  /** Removes the line, so that something else can be printed. */
   clear(): void {
     if (!this.drawn) return;
     this.drawn = false;
@@ -53,11 +52,7 @@ export class TerminalProgress {
   }
 }
 
-/**
- * The line itself.
- *
- * @param rate units a second; left out while it is too early to tell
- */
+/** @param rate in units per second; omitted while it is too early to measure */
 export function progressLine(update: ProgressUpdate, rate?: number): string {
   const { phase, done, total } = update;
   if (done === undefined) return `${phase}…`;
@@ -68,7 +63,7 @@ export function progressLine(update: ProgressUpdate, rate?: number): string {
     const full = Math.floor(share * BAR);
     parts.push(`[${'#'.repeat(full)}${'.'.repeat(BAR - full)}]`);
     parts.push(`${Math.floor(share * 100)}%`.padStart(4));
-    // A share says all that a share of a hundred could.
+    // "42 of 100" would only repeat the percentage.
     if (update.unit === 'percent') return parts.join('  ');
     parts.push(`${amount(done)} of ${amount(total)}`);
   } else if (update.unit === 'percent') {

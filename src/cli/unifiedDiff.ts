@@ -1,6 +1,5 @@
 import { createTwoFilesPatch } from 'diff';
 
-/** Two texts as a unified diff. */
 export function unifiedDiff(
   before: { name: string; text: string },
   after: { name: string; text: string; state: string },
@@ -13,6 +12,6 @@ export function unifiedDiff(
     undefined,
     after.state,
   );
-  // Its first line is a rule that neither diff nor git print.
+  // Removes the library's leading line of "=", which neither diff nor git prints.
   return patch.replace(/^=+\n/, '');
 }

@@ -8,7 +8,7 @@ import type { Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
 import { ageText, counted, countText } from '../text/figures';
 import { encryptionText, holdsText, timeText } from '../text/terminal';
 
-/** What the policy of its cluster has decided about a backup. Part of `--json`. */
+/** The decision of a cluster's policy about a backup. Part of the `--json` output. */
 export interface PolicyFacts {
   keep: boolean;
   holds: readonly string[];
@@ -25,7 +25,7 @@ export interface BackupContext {
   vault?: string;
   system?: SystemDefinition | undefined;
   policy?: Partial<PolicyFacts> | undefined;
-  /** Since the previous backup. */
+  /** The changes since the previous backup. */
   changes?: Differences | undefined;
 }
 
@@ -39,7 +39,7 @@ const STATES = {
   verified: { tone: 'good', icon: 'pass', title: 'Verified', cell: 'ok' },
 } as const;
 
-/** The worst state that applies. */
+/** Returns the worst state that applies. */
 export function backupState({ state, manifest }: Backup): keyof typeof STATES {
   const { verification, incomplete } = manifest;
   if (state === 'missing') return 'missing';
@@ -48,14 +48,14 @@ export function backupState({ state, manifest }: Backup): keyof typeof STATES {
   return verification === undefined ? 'unverified' : (verification.of ?? 'verified');
 }
 
-/** The label, else the origin, else the time: a schedule makes many backups that differ in nothing else. */
+/** Returns the label, else the origin, else the time, because scheduled backups differ only in their time. */
 export function nameOfBackup({ label, origin, file, created }: Manifest, time = timeText): string {
   if (label !== undefined) return label;
   if (origin.kind === 'safety') return 'Before a restore';
   return origin.kind === 'adopted' ? file : time(created);
 }
 
-/** A backup in a vault, as its manifest describes it. */
+/** Builds the sheet of a backup in a vault from its manifest. */
 export function backupSheet(
   backup: Backup,
   context: BackupContext = {},
@@ -138,7 +138,7 @@ function storageSection({ manifest }: Backup, { vault }: BackupContext): Section
   return { id: 'storage', title: 'Storage', facts };
 }
 
-/** A file that was just read. What it contains takes precedence over what its manifest says. */
+/** Builds the sheet of a file that was just read. Its contents take precedence over its manifest. */
 export function fileSheet(file: InspectedFile, context: BackupContext = {}): Sheet {
   const { sheet, backup, verification, error } = file;
   const by = `by version ${verification.by}`;
@@ -158,7 +158,11 @@ export function fileSheet(file: InspectedFile, context: BackupContext = {}): She
   };
 }
 
-/** The table of `list`. @param policies by the ID of the backup */
+/**
+ * Builds the table of `list`.
+ *
+ * @param policies by backup ID
+ */
 export function backupsTable(
   backups: readonly Backup[],
   now: Date,

@@ -29,7 +29,7 @@ export function statusOf({ result, chosen, action = 'leave' }: Partial<Change>):
   return result ?? (chosen ? action : 'notChosen');
 }
 
-/** The statuses that occur: `['create', '12 create']`. */
+/** Returns the statuses that occur, with their counts: `['create', '12 create']`. */
 export function statusCounts(changes: readonly Partial<Change>[]): [Status, string][] {
   return (Object.keys(STATUSES) as Status[]).flatMap((status) => {
     const { length } = changes.filter((change) => statusOf(change) === status);
@@ -62,7 +62,7 @@ export interface ChangesView {
 
 export const ALL_CHANGES: ChangesView = { by: 'group', filter: '', statuses: [] };
 
-/** The groups with matching objects; those in no stack come last. The counts include hidden objects. */
+/** Returns the groups with matching objects. Objects in no stack come last. The counts include hidden objects. */
 export function groupsOf(all: readonly Change[], { by, filter, statuses } = ALL_CHANGES) {
   const wanted = statuses.filter((status) => all.some((change) => statusOf(change) === status));
   const words = filter.toLowerCase().split(/\s+/);
@@ -92,7 +92,7 @@ export function reasonText({ message, reason, action }: Change): string | undefi
 
 const MAX_DIFFERENCES = 10;
 
-/** Every object under its stack. */
+/** Builds a section for each stack, with its objects. */
 export function changeSections(all: readonly Change[], choices: RestoreChoices = {}): Section[] {
   const toNotice = (change: Change): Notice => {
     const { id, chosen, target, bytes, code, acceptable, asks, differences = [] } = change;
@@ -126,7 +126,7 @@ export function changeSections(all: readonly Change[], choices: RestoreChoices =
   }));
 }
 
-/** Failures come last, where a terminal shows them. */
+/** Failures come last, because a terminal shows the end of a long output. */
 export function resultsSection(results: readonly ChangeResult[]): Section {
   const notices = ['left', 'done', 'notReached', 'failed']
     .flatMap((status) => results.filter(({ result }) => result === status))
@@ -140,7 +140,7 @@ export const POLICIES = [
   { value: 'rename', label: 'Rename', detail: 'restore it under a new name' },
 ] as const;
 
-/** Whether the person can choose what happens to the existing object. */
+/** Whether the user can choose what happens to the existing object. */
 export function offersPolicy(change: PlannedChange, choices: RestoreChoices): boolean {
   if (choices.conflicts?.[change.id] !== undefined || statusOf(change) === 'conflict') return true;
   // The policy for all objects has resolved the conflict.
@@ -156,7 +156,10 @@ export function offersName(change: PlannedChange, choices: RestoreChoices): bool
   return change.renamable === true || (policy === 'rename' && offersPolicy(change, choices));
 }
 
-/** The blockers that can be accepted, or were. The first object's reason stands for all with its code. */
+/**
+ * Returns a question for each blocker that can be accepted or was accepted. The first object's reason represents all
+ * objects with the same code.
+ */
 export function acceptQuestions(changes: readonly Change[], choices: RestoreChoices): Question[] {
   const codes = listed(changes.map(({ acceptable, code }) => acceptable && code));
   return [...new Set([...codes, ...(choices.accept ?? [])])].map((code) => {

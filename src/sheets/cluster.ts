@@ -18,7 +18,7 @@ export const HEALTH = {
   noLeader: { word: 'no leader', icon: 'error', tone: 'bad' },
 } as const;
 
-/** By the second part of an error's code, which all cluster types share. */
+/** Keyed by the second part of an error code, which all cluster types share. */
 const FAILURES: Record<string, string> = {
   denied: 'access denied',
   noLeader: 'no leader',
@@ -41,7 +41,7 @@ export function clusterWarnings({ warnings, health }: ClusterEntry): string[] {
 }
 
 /**
- * The state of a cluster.
+ * Builds the sheet with the state of a cluster.
  *
  * @param hosted its backups on the platform, if they were loaded
  * @param state what its policy reports, if that is known
@@ -55,7 +55,7 @@ export function clusterSheet(
   const { config, definition, health } = cluster;
   const { name, encryption, policy } = config;
   const { word, icon, tone } = healthText(cluster);
-  // The health and the rows below the cluster show the others.
+  // The excluded problems are shown by the health and by the rows below the cluster.
   const problems = (state?.lines ?? []).filter(
     ({ code }) => !['manifest', 'unreachable', 'noLeader'].includes(code),
   );
@@ -120,7 +120,9 @@ function statusFacts({ quorum, servers, ...status }: ClusterStatus, at: Date): F
   ];
 }
 
-/** Undefined if not known: a platform is only asked when its backups are shown, and a vault may be out of reach. */
+/**
+ * Returns undefined if unknown: a platform is only queried when its backups are shown, and a vault may be unreachable.
+ */
 function newestText(cluster: ClusterEntry, hosted: readonly HostedBackup[] | undefined, now: Date) {
   const isHosted = cluster.definition.capabilities.storage === 'hosted';
   const created = isHosted ? newestRestorable(hosted ?? []) : cluster.backups[0]?.manifest.created;

@@ -7,13 +7,13 @@ import { localTimeText, momentText } from '../text/localTime';
 import { vaultTrouble } from './vault';
 import type { ClusterEntry } from '../app/clusterEntry';
 
-/** One thing about a cluster that a person should look at. */
+/** A problem of a cluster that needs the user's attention. */
 export interface StateLine extends StandingLine {
   /** A few words for a row: "backup missed". */
   words: string;
 }
 
-/** How a cluster and its backups stand: what row and status bar tell. */
+/** The status of a cluster and its backups, for its row and the status bar. */
 export interface ClusterState extends Pick<Standing, 'newest' | 'next'> {
   /** `none`: there is no policy, and nothing is wrong. */
   severity: Standing['state'];
@@ -23,10 +23,10 @@ export interface ClusterState extends Pick<Standing, 'newest' | 'next'> {
 
 const RANKS = { bad: 0, warning: 1, good: 2, none: 3 };
 
-/** What is known of a cluster: entries of the store have it. */
+/** The fields of a store entry that the state is computed from. */
 export type StateFacts = Pick<ClusterEntry, 'health' | 'vaultError' | 'vaultProblems'>;
 
-/** What can be wrong with a single backup. */
+/** The labels for the problems of a single backup. */
 export const FLAWS: Record<string, string> = {
   damaged: 'backup damaged',
   missing: 'backup file missing',
@@ -43,15 +43,15 @@ const WORDS: Record<string, string> = {
   failed: 'last run failed',
 };
 
-/** Schedules that nobody runs, as far as it can be seen. */
+/** Schedules that nothing seems to run. */
 export interface Idle {
-  /** The first planned moment that got no backup, where one was ever made by a schedule. */
+  /** The first scheduled time that got no backup. Only set if a schedule has ever made one. */
   since?: Date;
 }
 
 /**
- * @param standing what the policy says; undefined where it is not known yet
- * @param idle undefined where its schedules run, or there are none
+ * @param policyStatus undefined if it is not known yet
+ * @param idle undefined if the schedules are running, or there are none
  */
 export function clusterState(
   { health, vaultError, vaultProblems }: StateFacts,
@@ -66,7 +66,7 @@ export function clusterState(
   const lines = listed([
     idle && notRunning(idle),
     vaultError && lineOf('bad', 'vault', vaultTrouble(vaultError), vaultError),
-    // With a manifest that can't be read, it is not known that there is no backup.
+    // If a manifest can't be read, a backup may exist.
     ...(standing?.lines ?? []).filter(({ code }) => code !== 'noBackup' || !problem).map(stateLine),
     problem && lineOf('warning', 'manifest', 'manifest not readable', problem),
     error && lineOf('warning', 'unreachable', words, error),
@@ -81,22 +81,22 @@ export function clusterState(
   return { severity, lines, ...defined({ newest, next }) };
 }
 
-/** Whether a run has ended badly; one that a person cancelled has not. */
+/** Whether a run has failed. A run that the user cancelled has not. */
 export function hasFailed({ state }: Pick<Activity, 'state'>): boolean {
   return state === 'failed' || state === 'refused' || state === 'interrupted';
 }
 
-/** The worst state first; those alike stay in the order of the configuration. */
+/** Sorts the worst state first. Equal states keep the order of the configuration. */
 export function worstFirst<T extends { state: ClusterState }>(all: readonly T[]): T[] {
   return [...all].sort((a, b) => RANKS[a.state.severity] - RANKS[b.state.severity]);
 }
 
-/** When the next scheduled backup is planned. */
+/** Formats the time of the next scheduled backup. */
 export function nextText(next: number, now: Date): string {
   return next <= now.getTime() ? 'due now' : momentText(new Date(next).toISOString(), now);
 }
 
-/** Code of what a button can mend. */
+/** The code of the problem that a button can fix. */
 export const NOT_RUNNING = 'notRunning';
 
 function notRunning({ since }: Idle): StateLine {
@@ -110,7 +110,7 @@ function notRunning({ since }: Idle): StateLine {
   });
 }
 
-/** The core writes times in UTC; people read them in their own zone. */
+/** Converts the core's UTC times in the text to the user's time zone. */
 function stateLine(line: StandingLine): StateLine {
   const text = line.text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, localTimeText);
   return { ...line, text, words: WORDS[line.code] ?? line.text };

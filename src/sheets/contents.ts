@@ -3,7 +3,7 @@ import type { Row, Sheet, Table } from '../core/sheet';
 
 const STATES = { good: 'ok', warning: 'WARNING', bad: 'BAD', idle: '-', unknown: '-' } as const;
 
-/** The objects of a cluster: a table for each group, and a warning for each list that is incomplete. */
+/** Builds the sheet of a cluster's objects: a table for each group, and a warning for each incomplete list. */
 export function contentsSheet(groups: readonly ContentsGroup[]): Pick<Sheet, 'tables' | 'notices'> {
   return {
     tables: groups.map(groupTable),

@@ -29,7 +29,11 @@ export const HOSTED_STATES: Record<HostedState, { word: string; icon: string; to
   unknown: { word: 'state unknown', icon: 'question', tone: 'warning' },
 };
 
-/** A state in words. `text` adds the platform's own word. @param ready the word for a success */
+/**
+ * Returns how a state is shown. `text` adds the platform's own term.
+ *
+ * @param successLabel the word for the state `ready`
+ */
 export function hostedState({ state, stateText, error }: WithState, ready = 'ready') {
   const known = HOSTED_STATES[state];
   const word = state === 'ready' ? ready : (state === 'unknown' && stateText) || known.word;
@@ -52,7 +56,11 @@ export function hostedLabel({ entry, hosted: { created, name } }: HostedSubject)
   return isNameless && created !== undefined ? localTimeText(created).slice(0, 16) : name;
 }
 
-/** Everything that the platform reports, in the order of a row. @param options.group what its groups are called */
+/**
+ * Returns everything that the platform reports, in the order in which a row shows it.
+ *
+ * @param options.group the platform's term for its groups
+ */
 export function hostedFacts(
   backup: HostedBackup,
   { group, decision }: Pick<HostedSubject, 'decision'> & { group?: string | undefined },
@@ -107,7 +115,7 @@ function verdictOf({ entry, hosted }: HostedSubject): Notice {
   return { tone, title: 'Ready', text, next: reason };
 }
 
-/** The part of the sheet for a row and its tooltip. */
+/** Builds the part of the sheet for a row and its tooltip. */
 export function hostedRow(subject: HostedSubject, now: Date): RowSheet {
   const { entry, hosted, decision } = subject;
   const title = hostedLabel(subject);
@@ -123,7 +131,7 @@ export function hostedRow(subject: HostedSubject, now: Date): RowSheet {
   };
 }
 
-/** A component of a backup or of a restore, or the restore itself. */
+/** Builds the row of a restore, or of a component of a backup or restore. */
 export function partRow(part: HostedPart | HostedRestore): RowSheet {
   const { name, at }: Partial<HostedPart & HostedRestore> = part;
   const { tone, icon, word, text, reason } = hostedState(part, name ? 'ready' : 'done');
@@ -140,13 +148,13 @@ export function partRow(part: HostedPart | HostedRestore): RowSheet {
   };
 }
 
-/** How the last request to the platform went. */
+/** The state of the last request to the platform. */
 export interface ListingState {
   /** The platform no longer lists the backup. */
   gone?: boolean;
   asking?: boolean;
   error?: ErrorInfo | undefined;
-  /** The sheet is shown on a page that keeps asking the platform. */
+  /** The sheet is shown on a page that polls the platform. */
   updates?: boolean;
 }
 
@@ -160,7 +168,7 @@ function outdatedNotice({ gone, asking, error }: ListingState): Notice | undefin
   return error && { ...outdated, title, text: `${error.message} ${error.next}`, code: error.code };
 }
 
-/** A backup on a platform, for its page and for `show`. */
+/** Builds the sheet of a backup on a platform, for its page and for `show`. */
 export function hostedSheet(subject: HostedSubject & ListingState, now: Date): Sheet {
   const { entry, hosted, gone = false } = subject;
   const { parts = [], restores = [], restore } = hosted;
@@ -222,7 +230,11 @@ export function hostedSheet(subject: HostedSubject & ListingState, now: Date): S
   };
 }
 
-/** A list of backups. A column without any value is left out. @param options.wide adds the platform's own facts */
+/**
+ * Builds a table of backups. Columns without any value are omitted.
+ *
+ * @param options.wide adds the platform's own facts
+ */
 export function hostedTable(
   backups: readonly HostedBackup[],
   { group, wide }: { group?: string | undefined; wide?: boolean | undefined },
@@ -259,7 +271,7 @@ export function hostedTable(
   };
 }
 
-/** The errors of a backup and of its components, one sentence each. */
+/** Returns the errors of a backup and of its components, one sentence each. */
 export function hostedProblems({ name, error, parts = [] }: HostedBackup): string[] {
   return listed([
     error && `${name} failed: ${error}`,
@@ -267,7 +279,7 @@ export function hostedProblems({ name, error, parts = [] }: HostedBackup): strin
   ]);
 }
 
-/** When the newest backup that can be restored was made. */
+/** Returns the creation time of the newest backup that can be restored. */
 export function newestRestorable(backups: readonly HostedBackup[]): string | undefined {
   return backups.find(({ restore, created }) => restore === true && created !== undefined)?.created;
 }

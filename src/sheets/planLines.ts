@@ -10,14 +10,14 @@ const SEVERITIES = {
   info: { tone: 'info', badge: 'Note' },
 } as const;
 
-/** The lines of a plan: blockers first, then warnings, then notes. */
+/** Converts the lines of a plan to notices: blockers first, then warnings, then notes. */
 export function planNotices(lines: readonly PlanLine[], toNotice = planNotice): Notice[] {
   return Object.keys(SEVERITIES).flatMap((severity) =>
     lines.filter((line) => line.severity === severity).map((line) => toNotice(line)),
   );
 }
 
-/** The keys of its questions start with `answer:`, `secret:` or `accept:`. */
+/** The keys of the notice's questions start with `answer:`, `secret:` or `accept:`. */
 export function planNotice(line: PlanLine, choices: RestoreChoices = {}): Notice {
   const { severity, code, title, detail, questions = [], asks, acceptable } = line;
   return {
@@ -37,7 +37,7 @@ function answerQuestion(question: PlanQuestion, given: string | undefined): Ques
   const { answer, title, value, options, action } = question;
   const flag = `--answer ${answer}=${shellWord(value ?? options?.[0]?.value ?? 'VALUE')}`;
   const common = { key: `answer:${answer}`, title, flag };
-  // A button submits a typed answer, so that half a word is never planned.
+  // A typed answer is submitted with a button, so that no plan is made for half a word.
   if (!options) return { ...common, value: given ?? value, submit: action ?? 'Answer' };
   return { ...common, value: given, options, submit: options.length === 1 ? action : undefined };
 }
@@ -54,7 +54,7 @@ export function acceptQuestion(code: string, { accept = [] }: RestoreChoices): Q
   return { key: `accept:${code}`, title: 'Continue anyway', value, flag };
 }
 
-/** What a backup would do, and where else it could be made. */
+/** Builds the sheet of a backup plan, with the other servers or environments that could be backed up. */
 export function backupPlanSheet(
   cluster: string,
   { on, items, candidates = [] }: BackupPlan,

@@ -7,7 +7,7 @@ import type { Notice, Sheet, Table } from '../core/sheet';
 import { pageText } from '../text/escape';
 import { counted } from '../text/figures';
 
-/** What surrounds the fields of a cluster's policy or a platform's retention. */
+/** Builds everything around the form fields of a cluster's policy or a platform's retention. */
 export function formSheet(shown: ShownPolicy): Sheet {
   const { cluster, system, file, busy, platform, settings, fileSettings } = shown;
   const isPlatform = file === undefined;
@@ -72,7 +72,7 @@ function verdictOf(shown: ShownPolicy): Notice | undefined {
   if (busy) {
     const [title, text] = STEPS[busy];
     if (busy === 'asked') return { tone: 'info', icon: 'question', title, text };
-    // A file is so fast that a banner would only flicker.
+    // A file is read and saved so fast that a banner would only flicker.
     return file ? undefined : { tone: 'info', icon: 'sync', title, text };
   }
   if (overtaken) {
@@ -114,7 +114,7 @@ function fileSettingsTable(settings: readonly FileSetting[]): Table {
   };
 }
 
-/** The vault, the encryption and the hooks of a cluster, without their secrets. */
+/** Returns the vault, the encryption and the hooks of a cluster, without their secrets. */
 export function fileSettingsOf(config: ClusterConfig, written: WrittenPolicy): FileSetting[] {
   const { own, inherited, vault, encryption } = written;
   const hooks = (name: 'before' | 'after' | 'notices', title: string): FileSetting => ({

@@ -13,7 +13,11 @@ import { capitalized, momentText, titled } from './retention';
 
 export type Outlook = ReturnType<typeof outlookOf>;
 
-/** What a policy means for a cluster's backups. @param range how far storage can be forecast, if at all */
+/**
+ * Forecasts what a policy does with a cluster's backups.
+ *
+ * @param range the period for the storage forecast; without it, storage is not forecast
+ */
 export function outlookOf(
   shown: ShownPolicy,
   policy: EditedPolicy | undefined,
@@ -55,7 +59,7 @@ function storageOf(
   return { now, highest: highest.bytes, facts };
 }
 
-/** The next and the last run, who runs the schedules, and what a prune would do. */
+/** Builds the section with the next and the last run, what runs the schedules, and what a prune would delete. */
 export function outlookSection(shown: ShownPolicy, current: Outlook, changed?: Outlook): Section {
   const { due, pruned, storage } = changed ?? current;
   const missed = due?.missedSince && `No backup was made at ${momentText(due.missedSince)}`;
@@ -116,7 +120,7 @@ export function prunedTable(shown: ShownPolicy, current: Outlook, changed?: Outl
   return { id: 'pruned', title, noun: ['backup', 'backups'], columns, rows };
 }
 
-/** The effect of a change, in up to three sentences. */
+/** Describes the effect of a change, in up to three sentences. */
 export function effectText({ backups = [] }: ShownPolicy, before: Outlook, after: Outlook): string {
   const count = [...after.pruned.ids].filter((id) => !before.pruned.ids.has(id)).length;
   const [was, bytes = 0] = [before.storage?.highest, after.storage?.highest];

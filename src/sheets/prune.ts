@@ -7,12 +7,12 @@ import { table } from '../text/terminal';
 /** The terminal shows times in UTC, the editor in the local zone. */
 type TimeText = (iso: string) => string;
 
-/** Oldest first, as they are deleted. */
+/** Returns the backups to delete, oldest first, which is the order of deletion. */
 export function toDelete({ items }: PrunePlan): PruneItem[] {
   return items.filter(({ keep }) => !keep).reverse();
 }
 
-/** The plan without what the person wants to keep this time. */
+/** Returns a plan that deletes only the chosen backups. */
 export function narrowed(plan: PrunePlan, chosen: ReadonlySet<string>): PrunePlan {
   const items = plan.items.map((item) =>
     item.keep || chosen.has(item.id) ? item : { ...item, keep: true, why: 'you chose to keep it' },
@@ -21,7 +21,7 @@ export function narrowed(plan: PrunePlan, chosen: ReadonlySet<string>): PrunePla
   return { ...plan, items, frees };
 }
 
-/** Backups on a platform are known by their names. */
+/** Uses the names as labels, because backups on a platform are known by their names. */
 export function named(plan: PrunePlan): PrunePlan {
   return { ...plan, items: plan.items.map((item) => ({ ...item, label: item.file })) };
 }
@@ -37,7 +37,7 @@ export function pruneAmount(plan: PrunePlan): string {
   );
 }
 
-/** What a prune would delete, or why it would delete nothing. */
+/** Describes what a prune would delete, or why it would delete nothing. */
 export function pruneSummary(plan: PrunePlan, timeText: TimeText): string {
   const { cluster, items, stopped, lastGood } = plan;
   if (stopped) return `Pruning of cluster "${cluster}" is paused. ${stopped.text} ${stopped.next}`;
@@ -55,7 +55,7 @@ export function pruneSummary(plan: PrunePlan, timeText: TimeText): string {
   return `Pruning "${cluster}" deletes ${pruneAmount(plan)}: ${span.join(' to ')}. It keeps ${kept}.${good}`;
 }
 
-/** Every backup of a cluster: whether it is kept, and why. */
+/** Builds a table of every backup of a cluster: whether it is kept, and why. */
 export function pruneTable({ cluster, at, items }: PrunePlan, timeText: TimeText) {
   return {
     id: 'prune',
@@ -75,7 +75,7 @@ export function pruneTable({ cluster, at, items }: PrunePlan, timeText: TimeText
   } satisfies Table;
 }
 
-/** What a prune has done. */
+/** Describes what a prune has done. */
 export function prunedText(cluster: string, { removed, frees, stopped }: PruneResult): string {
   const why = stopped === undefined ? '' : ` ${stopped.text} ${stopped.next}`;
   return removed.length === 0
@@ -83,7 +83,7 @@ export function prunedText(cluster: string, { removed, frees, stopped }: PruneRe
     : `${withSize(`Deleted ${counted(removed.length, 'backup')} of cluster "${cluster}"`, frees)}.`;
 }
 
-/** The whole plan as a text document for the editor. */
+/** Formats the whole plan as a text document for the editor. */
 export function pruneDocument(plan: PrunePlan, timeText: TimeText): string {
   const { title, columns, rows } = pruneTable(plan, timeText);
   const cells = rows.map((row) => row.cells);

@@ -2,12 +2,12 @@ import type { Recovery, RecoveryQuestion, RecoveryStep } from '../core/recovery'
 import { errorNotice } from '../core/sheet';
 import type { Notice, Question, Sheet } from '../core/sheet';
 
-/** A recovery as the editor knows it. It contains no secret. */
+/** The editor's state of a recovery. It contains no secret. */
 export interface RecoveryState {
   cluster: string;
-  /** The last one that was read. */
+  /** The recovery as it was last read. */
   recovery?: Recovery;
-  /** ISO time at which it was read. */
+  /** When the recovery was read, as an ISO time. */
   at?: string;
   busy?: { kind: 'reading' } | { kind: 'asked' | 'running'; step: string };
   problem?: Parameters<typeof errorNotice>[0];
@@ -15,7 +15,7 @@ export interface RecoveryState {
   taken?: string;
   /** By the key of the question. */
   answers?: Record<string, string>;
-  /** Part of each key: an answer for one engine is not meant for the next. */
+  /** Part of each answer's key, because an answer for one engine must not be reused for the next. */
   stepsRun?: number;
 }
 
@@ -38,13 +38,13 @@ const HANDOVERS = {
   restore: { title: 'Restore from a Backup…', icon: 'history' },
 };
 
-/** How the command line answers a question. */
+/** Returns the command-line option that answers a question. */
 export function answerFlag({ field, value, options, secret }: RecoveryQuestion): string {
   if (secret) return `--answer-env ${field}=VARIABLE`;
   return `--answer ${field}=${value || (options?.map((one) => one.value).join('|') ?? 'VALUE')}`;
 }
 
-/** The questions of a step, with the answers that apply now. */
+/** Returns the questions of a step, with their current answers. */
 export function stepQuestions(step: RecoveryStep, page?: RecoveryState) {
   return (step.questions ?? []).map((question) => {
     const key = `${page?.stepsRun ?? 0}.${step.id}.${question.field}`;
@@ -56,7 +56,10 @@ export function stepQuestions(step: RecoveryStep, page?: RecoveryState) {
   });
 }
 
-/** A page asks only for steps that can run now, and never for a secret. A terminal lists all questions. */
+/**
+ * Builds a notice for each step. A page shows questions only for steps that can run now, and never for a secret. A
+ * terminal lists all questions.
+ */
 export function recoverySteps(recovery: Recovery, page?: RecoveryState): Notice[] {
   const current = recovery.steps.find(({ state }) => state === 'next');
   return recovery.steps.map((step, at) => {
@@ -72,7 +75,7 @@ export function recoverySteps(recovery: Recovery, page?: RecoveryState): Notice[
       title: `${at + 1}. ${step.title}`,
       code: page ? undefined : id,
       text: isByHand ? `${step.detail} Do this by hand.` : step.detail,
-      // The state of the engines is read first, until the cluster is healthy.
+      // The step with the state of the engines stays expanded until the cluster is healthy.
       collapsed: state !== 'next' && (id !== 'look' || recovery.state === 'healthy'),
       current: step === current,
       groups: [destructive && state !== 'done' && warning],
@@ -114,7 +117,7 @@ function activityNotice({ busy, problem, taken }: RecoveryState): Notice | undef
   return taken ? { tone: 'good', title: `Done: ${taken}`, text } : undefined;
 }
 
-/** The recovery of a lost quorum. `focus` is the title of the step to run now. */
+/** Builds the sheet for recovering a lost quorum. `focus` is the title of the step to run now. */
 export function quorumSheet(page: RecoveryState): Sheet & { focus: string | undefined } {
   const { cluster, recovery, at, busy } = page;
   const state = recovery && { ...RECOVERY_VERDICTS[recovery.state], text: recovery.summary };

@@ -10,15 +10,15 @@ import { mainHostedFacts } from './restore';
 
 export type NamedRemoval = RemovePlan & { name: string; cluster: string };
 
-/** A terminal has room for all facts about a backup, and has no trash. */
+/** The context for a terminal, which has room for all facts about a backup, and has no trash. */
 interface InTerminal {
   vault: string;
-  /** What the groups of the platform are called. */
+  /** The platform's term for its groups. */
   group?: string | undefined;
   now: Date;
 }
 
-/** The question before backups are deleted. Its verdict is what happens to them. */
+/** Builds the confirmation for deleting backups. Its verdict says what will happen to them. */
 export function removalSheet(
   plans: readonly NamedRemoval[],
   terminal?: InTerminal,
@@ -57,7 +57,7 @@ function aboutBackup({ backup, cluster }: NamedRemoval, terminal?: InTerminal): 
     const { facts, sections, notices, verdict } = backupSheet(backup, { vault: terminal.vault });
     return { facts, sections, notices: [...listed(notices), verdict] };
   }
-  // Also the result of a dry run, so it is not a question.
+  // The title is not a question, because this is also the result of a dry run.
   const title = `Plan: delete a backup on the platform of cluster "${cluster}"`;
   return { title, facts: hostedFacts(backup, terminal, terminal.now) };
 }

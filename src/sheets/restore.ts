@@ -15,7 +15,7 @@ import { planNotice, planNotices } from './planLines';
 
 const notice = (tone: Tone, title: string, text?: string): Notice => ({ tone, title, text });
 
-/** What a restore would do. */
+/** Builds the sheet of a restore plan. */
 export function restoreSheet(plan: AnyPlan): Sheet {
   const replaced = replacedSheet(plan);
   return {
@@ -50,13 +50,13 @@ export function restoreFacts(plan: AnyPlan): Fact[] {
   ];
 }
 
-/** Enough to recognise a backup on a platform, and few enough for a dialog. */
+/** Returns enough facts to recognize a backup on a platform, and few enough for a dialog. */
 export function mainHostedFacts(backup: HostedBackup): Fact[] {
   const names = ['ID', 'Group', 'State', 'Created', 'Size', 'Origin', 'Location'];
   return hostedFacts(backup, {}, new Date()).filter(([name]) => names.includes(name));
 }
 
-/** The lines of the plan, each with its questions and with what it leaves for another restore. */
+/** Converts the lines of the plan to notices, each with its questions and any follow-up restore. */
 export function restoreNotices(
   plan: AnyPlan,
   choices: RestoreChoices = plan.choices ?? {},
@@ -79,7 +79,7 @@ function nextRestore(plan: AnyPlan, line: PlanLine) {
   return { id: 'afterwards', on: String(plan.items.indexOf(line)), title, command };
 }
 
-/** Whether a restore has been done already: every chosen object is there and the same. */
+/** Whether every chosen object already exists and matches the backup. */
 export function nothingToDo({ changes = [], items }: AnyPlan): boolean {
   const chosen = changes.filter((change) => change.chosen);
   if (chosen.length === 0 || items.some(({ severity }) => severity === 'blocker')) return false;
@@ -157,7 +157,7 @@ const STEPS = {
   },
 };
 
-/** What is done after the confirmation, in order. */
+/** Returns the steps that follow the confirmation, in order. */
 export function restoreSteps(plan: AnyPlan): List<Notice> {
   const { asksForSecret: asks, items, changes } = plan;
   const steps = STEPS[isHosted(plan) ? 'hosted' : changes ? 'objects' : 'whole'];
@@ -206,7 +206,7 @@ function countsTable(
   };
 }
 
-/** What the cluster contains against what the backup brings, largest change first. */
+/** Compares the cluster's contents with the backup's, largest change first. */
 export function replacedSheet(plan: AnyPlan, isDone = false): Pick<Sheet, 'sections' | 'tables'> {
   if (isHosted(plan) || plan.changes) return {};
   const growth = ({ now = 0, after }: RestoreComparison) => after - now;
@@ -248,7 +248,7 @@ function differenceFacts({ differences, comparedWith }: RestorePlan): Fact[] | u
   ];
 }
 
-/** The last question before a restore. `losses` are repeated even directly below the plan. */
+/** Builds the final confirmation of a restore. `losses` are repeated even directly below the plan. */
 export function restoreConfirmation(plan: AnyPlan) {
   const { cluster, changes, items, source } = plan;
   const lost = destructiveChanges(changes ?? []).map(({ id, target }) =>
@@ -288,7 +288,11 @@ function answerFacts(plan: AnyPlan): Fact[] {
   return Object.entries(plan.choices?.answers ?? {}).map((answer) => answerFact(plan, answer));
 }
 
-/** An answer in words. @param titles as `Capabilities.answers`, for questions that the plan no longer asks */
+/**
+ * Returns the readable title and value of an answer.
+ *
+ * @param titles from `Capabilities.answers`, for questions that the plan no longer asks
+ */
 export function answerFact(
   { items }: AnyPlan,
   [key, value]: [string, string],
@@ -305,7 +309,7 @@ export function answerFact(
   return [title.replace(/[?:]$/, ''), option?.label ?? value];
 }
 
-/** What a restore has done, even if it failed, and what is left for other restores. */
+/** Builds the sheet of a finished or failed restore, with any follow-up restores. */
 export function resultSheet(
   plan: AnyPlan,
   changes?: ChangeResult[],
@@ -324,7 +328,7 @@ export function resultSheet(
   };
 }
 
-/** @param took `3 seconds` */
+/** @param duration e.g. `3 seconds` */
 export function restoredNotice(
   plan: AnyPlan,
   { safetyBackup }: RestoreResult,
@@ -339,7 +343,7 @@ export function restoredNotice(
   );
 }
 
-/** The checks after a restore as sentences, for a notification. */
+/** Describes the checks after a restore, for a notification. */
 export function checksText(plan: AnyPlan, { changes, checks }: RestoreResult): string {
   if (isHosted(plan)) return 'The platform reports success.';
   const select = (isCount: boolean, isFound: boolean) =>

@@ -17,7 +17,10 @@ export function backedUp(of: string, capabilities?: Capabilities): string {
   return `${capabilities?.exports === undefined ? 'Backed up' : 'Exported'} ${of}`;
 }
 
-/** A backup that was just made or downloaded. It has a warning if it is incomplete or less consistent than requested. */
+/**
+ * Builds the result for a new or downloaded backup. It has a warning if the backup is incomplete or less consistent
+ * than requested.
+ */
 export function newBackupSheet(title: string, { manifest, path }: Backup, took?: string): Sheet {
   const { cluster, incomplete, readLive, notes = [] } = manifest;
   const encrypted = encryptionText(manifest.encryption);
@@ -54,7 +57,7 @@ interface HostedContext {
   took?: string;
 }
 
-/** A backup that the platform has just made. */
+/** Builds the result for a backup that the platform has just made. */
 export function newHostedSheet(title: string, backup: HostedBackup, context: HostedContext): Sheet {
   const { cluster, downloads, covers, took } = context;
   const { id, name } = backup;
@@ -89,7 +92,7 @@ export function newHostedSheet(title: string, backup: HostedBackup, context: Hos
   };
 }
 
-/** A verification of which only the result is known. */
+/** Builds the sheet of a verification when only its result is known. */
 export function verificationSheet(
   name: string,
   { result, of, message, code }: Verification,
@@ -102,7 +105,11 @@ export function verificationSheet(
   return { title: name, verdict };
 }
 
-/** A backup or a file that was read to its end. @param incomplete what its manifest lists as missing */
+/**
+ * Builds the result for a backup or file that was read completely.
+ *
+ * @param incomplete the objects that its manifest lists as missing
+ */
 export function verifiedSheet(
   name: string,
   { verification, report, storedBytes, error }: VerifyResult,
@@ -115,7 +122,7 @@ export function verifiedSheet(
   }
   const records = report.stats.reduce((sum, { count }) => sum + count, 0);
   const files = report.counts['File'];
-  // A format with files in it has objects, not records.
+  // A format that contains files has objects, not records.
   const read =
     files === undefined
       ? counted(records, 'record')

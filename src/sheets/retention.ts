@@ -12,13 +12,13 @@ export const capitalized = (text: string) => text.charAt(0).toUpperCase() + text
 
 let momentFormat: Intl.DateTimeFormat | undefined;
 
-/** A date and time in the user's time zone. */
+/** Formats a date and time in the user's time zone. */
 export function momentText(date: Date | number): string {
   momentFormat ??= new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
   return momentFormat.format(date);
 }
 
-/** A date in UTC. */
+/** Formats a date in UTC. */
 export const dayText = (date: Date) => date.toISOString().slice(0, 10);
 
 const ageAt = (made: Date, at: Date) =>
@@ -35,7 +35,7 @@ export function policyText({ schedules, manualCount, maxBackups }: RetentionPoli
   return `${capitalized(parts.join('; '))}.`;
 }
 
-/** A platform's policy and backups for each kind of environment. */
+/** Builds a table of a platform's policy and backups for each kind of environment. */
 export function settingsTable({ kinds }: RetentionSettings): Table {
   const rows = kinds.map(({ id, policy, isDefault, existing }) => {
     const schedules = policy.schedules.map(({ interval, count }) => `${interval}=${count}`);
@@ -53,11 +53,14 @@ export function settingsTable({ kinds }: RetentionSettings): Table {
   return { id: 'kinds', title: '', noun: ['kind', 'kinds'], columns, rows };
 }
 
-/** Columns with text. */
 export const titled = (...titles: (string | false | undefined)[]) =>
   listed(titles).map((title) => ({ title }));
 
-/** How many backups there are, and how old they are. @param backups oldest first */
+/**
+ * Describes how many backups there are, and how old they are.
+ *
+ * @param backups oldest first
+ */
 export function summary(backups: Backups, at: Date): string {
   const [oldest, newest] = [backups[0], backups.at(-1)];
   const made = (one: ForecastBackup) => `made on ${momentText(one.made)} (${ageAt(one.made, at)})`;
@@ -66,7 +69,10 @@ export function summary(backups: Backups, at: Date): string {
   return `${counted(backups.length, 'backup')}, the oldest ${made(oldest)}, the newest ${made(newest)}`;
 }
 
-/** How many backups of a forecast exist on each date. A backup that two schedules keep counts for both. */
+/**
+ * Builds a table of how many backups of a forecast exist on each date. A backup that two schedules keep counts for
+ * both.
+ */
 export function datesTable(
   title: string,
   forecast: Backups,
@@ -98,7 +104,7 @@ export function datesTable(
   return { id: title.replaceAll(' ', '-'), title, noun: ['date', 'dates'], columns, rows };
 }
 
-/** What keeps a backup, other than a schedule. */
+/** The labels for the reasons to keep a backup, other than a schedule. */
 const RULES: Readonly<Record<string, string>> = {
   manual: 'made by hand',
   pin: 'pinned',
@@ -111,10 +117,10 @@ const RULES: Readonly<Record<string, string>> = {
 };
 
 /**
- * The backups that exist at a time, newest first.
+ * Builds a table of the backups that exist at a given time, newest first.
  *
- * @param options.after those that exist with a changed policy
- * @param options.end of the forecast; adds details for which a terminal has no room
+ * @param options.after the backups that would exist with a changed policy
+ * @param options.end the end of the forecast; adds details that a terminal has no room for
  */
 export function backupsTable(
   title: string,

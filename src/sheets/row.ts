@@ -4,7 +4,7 @@ import { ageText, bytesText } from '../text/figures';
 
 /** A sheet that is also a row of a tree or a pick. */
 export interface RowSheet extends Sheet, Partial<Pick<Notice, 'tone' | 'icon'>> {
-  /** What the row shows before its facts. */
+  /** The labels that the row shows before its facts. */
   words?: List<string>;
   /** Replaces the title for screen readers: "Volumes of prod". */
   spoken?: string | undefined;
@@ -12,7 +12,7 @@ export interface RowSheet extends Sheet, Partial<Pick<Notice, 'tone' | 'icon'>> 
   spokenHint?: string | undefined;
 }
 
-/** What a row shows next to its title. */
+/** Returns the texts that a row shows next to its title. */
 export function rowFacts({ words, facts }: Pick<RowSheet, 'words' | 'facts'>, now: Date): string[] {
   const texts = knownFacts(facts).map(([, value, { as, row }]) => {
     if (row !== true) return row;
@@ -22,7 +22,7 @@ export function rowFacts({ words, facts }: Pick<RowSheet, 'words' | 'facts'>, no
   return [...new Set(listed([...(words ?? []), ...texts]))].filter(Boolean);
 }
 
-/** A result in one line: its title, and the facts of its row. */
+/** Formats a result as one line: its title, and the facts of its row. */
 export function resultLine(sheet: Pick<Sheet, 'title' | 'facts'>): string {
   const facts = rowFacts(sheet, new Date()).join(', ');
   return facts === '' ? sheet.title : `${sheet.title}: ${facts}`;

@@ -2,7 +2,7 @@ import type { ErrorInfo } from '../core/errors';
 import type { SystemDefinition } from '../core/ports';
 import type { ClusterEntry } from '../app/clusterEntry';
 
-/** What lies in the vault is called so; undefined where nothing of the system comes into one. */
+/** Returns the terms for a system's files in the vault, or undefined if the system stores none there. */
 export function vaultWords({
   format,
   capabilities: { exports },
@@ -10,28 +10,28 @@ export function vaultWords({
   { title: string; plural: string; heading: string } | undefined {
   if (format === undefined) return undefined;
   if (exports === undefined) return { title: 'Backup', plural: 'Backups', heading: 'Backups' };
-  // Beside backups elsewhere: it has to say where it lies.
+  // The system also has backups on its platform, so the heading must name the vault.
   return { ...exports, heading: `${exports.plural} in the Vault` };
 }
 
-/** What keeps a vault from being read, for a row; what is in it is not known then. */
+/** Returns a row's label for a vault that can't be read, and whose contents are therefore unknown. */
 export function vaultTrouble({ code }: Pick<ErrorInfo, 'code'>): string {
   return code === 'vault.notMounted' ? 'vault not found' : 'vault not readable';
 }
 
 type Listed = Pick<ClusterEntry, 'backups' | 'vaultError' | 'vaultProblems'>;
 
-/** Whether a cluster may have backups although none is listed: its vault, or the manifests in it, can't be read. */
+/** Whether a cluster may have backups although none is listed, because its vault or its manifests can't be read. */
 export function isUnknown({ backups, vaultError, vaultProblems }: Listed): boolean {
   return backups.length === 0 && (vaultError !== undefined || vaultProblems.length > 0);
 }
 
-/** How many backups of a cluster lie in its vault. */
+/** Formats the number of a cluster's backups in its vault. */
 export function backupCount(entry: Listed): string {
   return isUnknown(entry) ? 'unknown' : String(entry.backups.length);
 }
 
-/** Whether what lies in the vault is a backup that can be restored. */
+/** Whether the system's files in the vault are backups that can be restored. */
 export function restoresFromVault({ format, capabilities }: SystemDefinition): boolean {
   return format !== undefined && capabilities.exports === undefined;
 }

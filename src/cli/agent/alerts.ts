@@ -3,7 +3,7 @@ import { stringify } from 'yaml';
 interface Alert {
   name: string;
   expr: string;
-  /** How long it has to be so: Prometheus' own way to write a time. */
+  /** How long the condition must last, as a Prometheus duration. */
   for: string;
   summary: string;
 }
@@ -32,7 +32,7 @@ const ALERTS: readonly Alert[] = [
   {
     name: 'BackupNotCopied',
     expr: 'cluster_backup_copy_problem == 1',
-    // Failed copies are retried: a short interruption needs nobody.
+    // Failed copies are retried, so a short interruption needs no alert.
     for: '15m',
     summary: `Backups of ${CLUSTER} can't be copied to {{ $labels.location }}.`,
   },
@@ -58,9 +58,9 @@ const ALERTS: readonly Alert[] = [
 ];
 
 /**
- * Rules for Prometheus. What is gone has no figures any more, so each cluster is asked for by its name.
+ * Returns the alert rules for Prometheus. A removed cluster has no metrics, so a rule checks for each cluster by name.
  *
- * @param clusters names of those that the agent looks after
+ * @param clusters the names of the clusters that the agent backs up
  */
 export function alertRules(clusters: readonly string[]): string {
   const absent = clusters.map(
@@ -68,7 +68,7 @@ export function alertRules(clusters: readonly string[]): string {
   );
   const gone: Alert = {
     name: 'BackupClusterGone',
-    // Where the agent itself is gone, one alert is enough.
+    // If the agent itself is down, one alert is enough.
     expr: `(${absent.join(' or ')}) and on () cluster_backup_agent_start_timestamp_seconds`,
     for: '5m',
     summary: `The agent no longer backs up ${CLUSTER}. The cluster may have been removed from the configuration.`,

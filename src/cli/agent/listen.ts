@@ -1,16 +1,16 @@
 import { isIPv6 } from 'node:net';
 import { InvalidArgumentError } from 'commander';
 
-/** Where metrics and health are told. */
+/** The address on which the agent serves metrics and health. */
 export interface ListenAddress {
   host: string;
-  /** 0: any that is free. */
+  /** 0 selects any free port. */
   port: number;
 }
 
 export const DEFAULT_LISTEN = '127.0.0.1:9745';
 
-/** Reads `HOST:PORT`; an IPv6 address stands in brackets. */
+/** Parses `HOST:PORT`. An IPv6 address must be in brackets. */
 export function listenAddress(text: string): ListenAddress {
   const [, bracketed, plain, digits = ''] =
     /^(?:\[([0-9A-Fa-f:.]+)\]|([^:[\]\s]+)):(\d{1,5})$/.exec(text) ?? [];
@@ -27,18 +27,17 @@ export function addressText({ host, port }: ListenAddress): string {
   return `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }
 
-/** Whether only this machine reaches it. */
+/** Whether only this machine can reach the host. */
 export function isLoopback(host: string): boolean {
   const name = host.toLowerCase();
   return name === 'localhost' || name === '::1' || /^127(\.\d{1,3}){3}$/.test(name);
 }
 
 /**
- * Whether a request's `Host` is meant for us. On loopback, a page in a browser could otherwise have its own name lead
- * here and read what is told.
+ * Whether a request's `Host` header is allowed. On loopback, this stops a web page from pointing its own domain at the
+ * agent and reading the responses (DNS rebinding).
  *
- * @param header as it came
- * @param host what is listened on
+ * @param host the host that the agent listens on
  */
 export function isHostAllowed(header: string | undefined, host: string): boolean {
   if (!isLoopback(host)) return true;

@@ -3,7 +3,7 @@ import { placeText } from '../../core/copyAddress';
 import { VERSION } from '../../core/version';
 import { SEVERITY, worst, type ReportedState } from './readiness';
 
-/** A number of each cluster; undefined: there is none yet, and no line is given for it. */
+/** Returns a metric's value for a cluster, or undefined to omit the sample. */
 type OfCluster = (cluster: AgentClusterState) => number | undefined;
 
 interface Metric {
@@ -94,10 +94,13 @@ const GAUGES: readonly Metric[] = [
 
 const STATES = ['good', 'warning', 'bad', 'none'] as const;
 
-/** What Prometheus gets; times are seconds since 1970. Part of the documented interface (docs/reference/metrics.md). */
+/**
+ * Returns the metrics for Prometheus. Times are Unix seconds. Part of the documented interface
+ * (docs/reference/metrics.md).
+ */
 export async function metricsText(state: ReportedState): Promise<{ type: string; text: string }> {
   const { Counter, Gauge, Registry } = await import('./promClient');
-  // Made anew each time: a cluster that left the configuration leaves nothing behind.
+  // A new registry for each request, so that a cluster that was removed from the configuration leaves no metrics.
   const registry = new Registry();
   const registers = [registry];
   const gauge = (name: string, help: string, labelNames: string[]) =>

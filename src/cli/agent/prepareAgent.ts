@@ -17,14 +17,14 @@ export interface PreparedAgent {
   /** @param runner recorded in the vault, for `doctor` */
   parts: (runner: RunnerKind) => AgentParts;
   configuration: AgentConfiguration;
-  /** The configuration file, absolute. */
+  /** The absolute path of the configuration file. */
   file: string;
-  /** Tells which secrets are missing; stops nobody. */
+  /** Logs a warning for each missing secret. A missing secret does not stop the agent. */
   tellMissingSecrets(): Promise<void>;
 }
 
 /**
- * Puts the agent's parts together. Secrets come from the environment: nobody is asked.
+ * Creates the agent's parts. Secrets come from the environment, never from a prompt.
  *
  * @throws `cli.noConfiguration`, `config.invalid`, `config.unreadable`
  */
@@ -38,7 +38,7 @@ export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
   let known: AgentCluster[] | undefined;
   const configuration: AgentConfiguration = {
     ...read,
-    // The agent reports problems and stops, even if the share with its configuration does not respond.
+    // The agent must report problems and be able to stop, even if the share with its configuration does not respond.
     async clusters() {
       try {
         const reading = whileResponding(file, () => read.clusters());
@@ -80,7 +80,7 @@ export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
   };
 }
 
-/** The agent's log: one line each, with its time, on stderr. */
+/** Creates the agent's log, which prints one timestamped line per message to stderr. */
 function agentLog(out: Output, clock: Clock): Log {
   const write = (level: keyof Log) => (message: string) => out.entry(clock.now(), level, message);
   return {

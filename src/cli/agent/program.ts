@@ -5,30 +5,32 @@ import { agentErrors } from '../../core/agent/problem';
 import type { AgentCluster, AgentEvent, AgentParts, AgentState } from '../../core/agent/ports';
 import { failureOf } from '../../core/agent/runs';
 
-/** How often one looks whether the program is there (ms); it has gone when it was so twice, as an update takes a moment. */
+/**
+ * How often to check that the program file exists. It must be missing twice in a row, because an update takes a moment.
+ */
 const LOOK_MS = 20_000;
 
-/** The script that runs now, without the links of a package's `bin`. */
+/** Returns the real path of the running script, resolving links such as a package's `bin`. */
 export function programFile(): Promise<string> {
   return realpath(resolve(process.argv[1] ?? ''));
 }
 
 /**
- * Loads what the packaged program would load once it is needed: an update of the extension takes the program's folder
- * away while the agent runs. Where every file is on its own (a build for tests), there is no such list.
+ * Loads all modules that the packaged program would load lazily, because an update of the extension deletes the
+ * program's folder while the agent runs. An unbundled test build has no list of such modules.
  */
 export async function loadWhole(program: string): Promise<void> {
   const list = join(dirname(program), 'late.js');
   if (existsSync(list)) await import(list);
 }
 
-/** Looks whether the program that runs is still there: without it the agent goes on, and could not be started again. */
+/** Watches whether the program file still exists. Without the file the agent keeps running, but can't be restarted. */
 export class ProgramWatch {
   private gone: AgentState['programGone'];
   private missed = 0;
   private readonly timer: NodeJS.Timeout;
 
-  /** @param clusters those to whose notices it is told */
+  /** @param clusters returns the clusters whose notification targets are notified */
   constructor(
     private readonly program: string,
     private readonly parts: Pick<AgentParts, 'tells' | 'log' | 'clock'>,
@@ -67,7 +69,7 @@ export class ProgramWatch {
     void this.tell({ kind: 'programGone', text: message, error });
   }
 
-  /** Whoever is told of several clusters is told once. */
+  /** Notifies once for all clusters that have the same notification targets. */
   private async tell(event: Omit<AgentEvent, 'cluster' | 'at'>): Promise<void> {
     const { tells, clock } = this.parts;
     const clusters = await this.clusters().catch(() => []);

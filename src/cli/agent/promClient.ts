@@ -1,2 +1,3 @@
-// Loaded late by import(). A bundler gives only `default` of a late CommonJS package, so its names stand here.
+// Loaded lazily with import(). A bundler exposes only `default` of a lazily imported CommonJS package, so this file
+// re-exports the names.
 export { Counter, Gauge, Registry } from 'prom-client';

@@ -3,11 +3,11 @@ import type { ClusterConfig } from '../../core/config/parse';
 import type { Check } from '../check';
 
 const EVERY_MS = 5 * 60_000;
-/** An older result no longer counts, e.g. because the next check hangs in a dead share. */
+/** An older result is ignored, e.g. because the next check hangs on a disconnected share. */
 const VALID_MS = 3 * EVERY_MS;
 export const SEVERITY = { ok: 0, warning: 1, bad: 2, unknown: 3 };
 
-/** The checks of `doctor` for a cluster, without their texts: these contain paths and addresses. */
+/** The results of `doctor` for a cluster, without the messages, which contain paths and addresses. */
 export interface Readiness {
   state: keyof typeof SEVERITY;
   checked?: string;
@@ -16,7 +16,6 @@ export interface Readiness {
 
 export type ReportedState = AgentState & { readiness?: Record<string, Readiness> };
 
-/** The worst state of some checks. */
 export function worst(checks: Readiness['checks']): Check['state'] {
   return (
     (['bad', 'warning'] as const).find((one) => checks.some(({ state }) => state === one)) ?? 'ok'
@@ -27,10 +26,10 @@ export function worst(checks: Readiness['checks']): Check['state'] {
 export class ReadinessWatch {
   private readonly results = new Map<string, Required<Readiness>>();
   private readonly busy = new Set<string>();
-  // The backups that are due at the start come first.
+  // The first check is delayed, so that the backups that are due at startup run first.
   private timer = setTimeout(() => this.refresh(), 60_000).unref();
 
-  /** @param check yields the checks of each of the clusters, which share one vault */
+  /** @param check yields the results for each of the clusters, which share one vault */
   constructor(
     private readonly clusters: () => ClusterConfig[],
     private readonly check: (

@@ -20,13 +20,13 @@ import type { Check } from '../check';
 import { checkVault } from '../checkVault';
 import { ReadinessWatch } from './readiness';
 
-/** How often the configuration file is looked at (ms). */
+/** How often the configuration file is polled for changes. */
 const LOOK_MS = 2_000;
 
 /**
- * Runs the agent until it is told to end.
+ * Runs the agent until it is cancelled.
  *
- * @param listen where metrics and health are told; undefined: nowhere
+ * @param listen the address for metrics and health, or undefined for no server
  * @throws `agent.addressInUse`, `agent.notListening`
  */
 export async function runAgent(
@@ -46,7 +46,7 @@ export async function runAgent(
         ? agent.state().clusters.flatMap(({ key }) => prepared.configuration.find(key) ?? [])
         : [],
     async function* (vault, clusters) {
-      // The connection of a cluster with an invalid configuration is not known: a default address must not be used.
+      // The address of a cluster with an invalid configuration is unknown, and a default address must not be used.
       const unread = (await prepared.configuration.clusters()).filter((one) => one.unread);
       yield* checksOf(
         cli,
@@ -91,8 +91,8 @@ export async function runAgent(
 }
 
 /**
- * Says what is looked after and when it runs next, as each vault tells it: none is waited for. What can't be told now is
- * told by the runs.
+ * Logs each cluster's policy and next run as its vault responds, without waiting for any vault. The runs report the
+ * problems that can't be reported now.
  */
 async function introduce({ work, log, clock }: AgentParts, file: string): Promise<void> {
   const clusters = await work.clusters();
@@ -124,7 +124,7 @@ function policyText({ policy: { schedules = [], verify } }: AgentCluster): strin
   ].join(', ');
 }
 
-/** The checks of `doctor`, one cluster at a time, without questions, progress or repeated warnings. */
+/** Runs the checks of `doctor`, one cluster at a time, without prompts, progress or repeated warnings. */
 async function* checksOf(
   cli: Cli,
   vault: string,

@@ -6,7 +6,7 @@ import type { Cli } from '../cli';
 import { EXIT } from '../cliErrors';
 import type { PreparedAgent } from './prepareAgent';
 
-/** What a run that ends well may tell as well. */
+/** The events that do not mean that a run failed. */
 const GOOD: ReadonlySet<AgentEvent['kind']> = new Set([
   'before',
   'done',
@@ -16,10 +16,10 @@ const GOOD: ReadonlySet<AgentEvent['kind']> = new Set([
 ]);
 
 /**
- * Does what is due now and ends, for those who have another program start it. Where the worst that happened is an
- * incomplete backup, the command ends with `EXIT.incomplete`.
+ * Does the work that is due and returns, for external schedulers such as cron. If the worst result is an incomplete
+ * backup, the command exits with `EXIT.incomplete`.
  *
- * @throws `agent.runsFailed` where anything that was due is not done, or a check found a damaged backup; `core.cancelled`
+ * @throws `agent.runsFailed` if any due work was not done or a verification found a damaged backup; `core.cancelled`
  */
 export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> {
   const parts = prepared.parts('once');
@@ -51,7 +51,10 @@ export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> 
   else log.info('All due tasks are done.');
 }
 
-/** What nobody is told of, for who goes on running looks again soon: the configuration, and what another run holds. */
+/**
+ * Returns the problems that cause no notification, because a running agent would soon retry: configuration errors, and
+ * clusters locked by another run.
+ */
 function notBegun({ error, clusters }: AgentState): string[] {
   return [
     ...(error === undefined ? [] : [error.message]),

@@ -17,7 +17,7 @@ export interface ServerOptions {
 }
 
 export interface RunningServer {
-  /** With the port that was taken. */
+  /** The address with the port that was actually bound. */
   address: ListenAddress;
   close(): Promise<void>;
 }
@@ -30,7 +30,7 @@ interface Answer {
 }
 
 const TEXT = 'text/plain; charset=utf-8';
-/** What asks here is a scraper or a health check: one line, a few headers, no body. */
+/** The clients are scrapers and health checks, which send one line, a few headers and no body. */
 const LIMITS = {
   maxHeaderSize: 8 * 1024,
   headersTimeout: 5_000,
@@ -41,7 +41,7 @@ const LIMITS = {
 const MOST_CONNECTIONS = 32;
 
 /**
- * Tells metrics and health to whoever asks on that address.
+ * Starts the HTTP server for metrics and health.
  *
  * @throws `agent.addressInUse`, `agent.notListening`
  */
@@ -127,13 +127,16 @@ function send(response: ServerResponse, { status, type, text, headers }: Answer,
   response.end(isHead ? undefined : text);
 }
 
-/** What keeps the agent from some of its work. The message is only in the log: it may contain paths and addresses. */
+/**
+ * A problem that prevents some of the agent's work. Its message is only logged, because it may contain paths and
+ * addresses.
+ */
 export interface HealthProblem {
-  /** Left out where it concerns the agent as a whole. */
+  /** Omitted if the problem concerns the whole agent. */
   cluster?: string;
   /** The location that backups of the cluster can't be copied to, without the options of its address. */
   location?: string;
-  /** As in docs/reference/errors.md. */
+  /** An error code from docs/reference/errors.md. */
   code: string;
 }
 
@@ -141,11 +144,11 @@ export interface Health {
   status: 200 | 503;
   body: {
     /**
-     * `degraded`: the agent runs, and `problems` keep it from some of its work; `stalled`: the loop did not come round;
+     * `degraded`: the agent runs, but `problems` prevent some of its work. `stalled`: its main loop has stopped.
      * `notConfigured`: the configuration could not be read yet.
      */
     status: 'ok' | 'degraded' | 'stalled' | 'notConfigured';
-    /** How backups stand. It makes the agent no less healthy: a restart would not help. */
+    /** The backup status of each cluster. It does not affect the agent's health, because a restart would not help. */
     clusters: Record<string, string>;
     problems?: HealthProblem[];
     /** What `doctor` reports, by cluster. It does not change the status. */
@@ -153,12 +156,12 @@ export interface Health {
   };
 }
 
-/** The loop comes round once a minute at least. */
+/** The agent's main loop runs at least once a minute. */
 const STALLED_MS = 3 * 60_000;
 
 /**
- * Whether the agent does its work, so that a service manager knows when a new one would help. One that is degraded goes
- * on by what it knows, which a new one would not.
+ * Returns the agent's health, so that a service manager can decide whether a restart would help. A degraded agent
+ * counts as healthy: it continues with what it last read, which a restarted agent could not.
  */
 export function health(state: ReportedState, now: Date): Health {
   const { started, lastTurn, clusters, error, readiness } = state;

@@ -1,17 +1,17 @@
 import { randomBytes } from 'node:crypto';
 
-/** Threads for file calls, where the variable does not say. */
+/** The number of threads for file operations, unless `UV_THREADPOOL_SIZE` is set. */
 const THREADS = '64';
 
 /**
- * Gives this process more threads for file calls than Node's four: a call that hangs in a dead share never gives its
- * thread back, and once all are taken no file can be read any more. Has to come before the first such call. Where
- * `UV_THREADPOOL_SIZE` is set already, that holds.
+ * Gives this process more threads for file operations than Node's default of four. An operation that hangs on a
+ * disconnected share never releases its thread, and once all threads are taken no file can be read. Call this before
+ * the first file operation. An existing `UV_THREADPOOL_SIZE` is respected.
  */
 export function widenThreadPool(): void {
   if (process.env.UV_THREADPOOL_SIZE !== undefined) return;
   process.env.UV_THREADPOOL_SIZE = THREADS;
-  // The first piece of work starts them all; hooks and other programs get no such variable from here.
+  // The first task starts all threads. The variable is then deleted, so that hooks and other programs don't inherit it.
   randomBytes(1, () => undefined);
   delete process.env.UV_THREADPOOL_SIZE;
 }

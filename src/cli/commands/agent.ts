@@ -15,12 +15,12 @@ import { cliErrors } from '../cliErrors';
 import { refuseLeftOut } from '../configuration';
 
 interface Options {
-  /** False: nothing is listened on. */
+  /** False with --no-listen. */
   listen: ListenAddress | false;
   once?: boolean;
 }
 
-/** One process that does what the policies of all clusters ask for; `unit` prints it as a service. */
+/** Adds `agent`, which runs the policies of all clusters in one process, and its subcommands. */
 export function agentCommand(program: Command, withCli: WithCli): void {
   const agent = program
     .command('agent')
@@ -70,7 +70,7 @@ interface SystemdChoice {
   credentials?: true;
 }
 
-/** What `agent` itself takes and its subcommands take over. */
+/** The options of `agent` that its subcommands inherit. */
 interface AgentChoice {
   listen: ListenAddress | false;
 }
@@ -87,7 +87,7 @@ const IMAGE: [string, string, string] = [
   'cluster-backup:latest',
 ];
 
-/** Prints what runs the agent as a service; changes nothing. */
+/** Adds `agent unit`, which prints service definitions and changes nothing. */
 export function unitCommand(agent: Command, withCli: WithCli): void {
   const unit = agent
     .command('unit')

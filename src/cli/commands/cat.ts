@@ -68,14 +68,14 @@ export function catCommand(program: Command, withCli: WithCli): void {
       cli.out.document({ source: sourceDocument(source), path, kind, form, ...value, facts });
       if (masked === true) cli.out.warn('Secrets are masked. To show them, add --show-secrets.');
       if (cli.out.options.json) return;
-      // Exactly its bytes for a file or a program; for a person in a form that can be read, and that steers no terminal.
+      // A file or pipe gets the exact bytes. A terminal gets readable text without control characters.
       if (!cli.terminal.isTerminal.stdout) cli.out.raw(bytes);
       else cli.out.text(shown === '' || shown.endsWith('\n') ? shown : `${shown}\n`);
     }),
   );
 }
 
-/** As `tail` heads several files. */
+/** Formats an object with a header, as `tail` does for several files. */
 function thingText({ path, size, text, base64 }: SharedThing): string {
   const shown = text ?? base64 ?? `(${bytesText(size)})`;
   return `==> ${path} <==\n${shown}${shown.endsWith('\n') ? '' : '\n'}`;

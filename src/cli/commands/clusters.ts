@@ -21,12 +21,12 @@ interface Options {
   timeout: number;
 }
 
-/** A cluster as `--json` has it. Fields may be added, never changed. */
+/** A cluster in the `--json` output. Fields may be added, never changed. */
 export interface ClusterDocument {
   name: string;
   system: string;
   vault: string;
-  /** What the cluster says; absent with --no-status and where `error` says why. */
+  /** Omitted with --no-status, and if `error` is set. */
   status?: ClusterStatus;
   error?: Omit<ErrorInfo, 'detail'>;
   backups: number;

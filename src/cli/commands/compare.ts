@@ -91,7 +91,7 @@ async function refuseOtherKinds(cli: Cli, systemId: string, id: string): Promise
   });
 }
 
-/** The object in the words in which the cluster tells it. */
+/** Reads the object from the backup, in the same format as the cluster returns it. */
 async function archivedText(
   cli: Cli,
   source: ChosenSource,

@@ -4,10 +4,13 @@ import { listBackups } from '../backups';
 import type { Cli, WithCli } from '../cli';
 import { loadConfiguration } from '../configuration';
 
-/** Backups that are offered: the newest. */
+/** Only the newest backups are offered. */
 const MOST = 50;
 
-/** Each asks the hidden command `complete` with the words so far; what gives none leaves it to the shell's files. */
+/**
+ * Each script calls the hidden command `complete` with the words typed so far. If it prints nothing, the shell
+ * completes file names.
+ */
 const SCRIPTS = {
   bash: `_cluster_backup() {
   local IFS=$'\\n'
@@ -15,7 +18,7 @@ const SCRIPTS = {
 }
 complete -o default -F _cluster_backup cluster-backup
 `,
-  // Both as a file of fpath, which is run as the function at the first Tab, and sourced after compinit.
+  // Works both as a file in fpath, which runs as the function at the first Tab, and sourced after compinit.
   zsh: `#compdef cluster-backup
 _cluster_backup() {
   local -a found
@@ -63,13 +66,13 @@ export function completionCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-/** Bash hands out `--config=FILE` as three words. */
+/** Removes the `=` word: Bash splits `--config=FILE` into three words. */
 function joined(words: readonly string[]): string[] {
   const isSign = (at: number) => words[at] === '=' && words[at - 1]?.startsWith('--') === true;
   return words.flatMap((word, at) => (!isSign(at) ? word : at === words.length - 1 ? '' : []));
 }
 
-/** The configuration that the line names: its clusters and backups are the ones to offer. */
+/** Returns a `Cli` that uses the `--config` of the typed line, so that its clusters and backups are offered. */
 function withConfigOf(cli: Cli, words: readonly string[]): Cli {
   const done = words.slice(0, -1);
   const at = done.lastIndexOf('--config');
@@ -77,12 +80,12 @@ function withConfigOf(cli: Cli, words: readonly string[]): Cli {
     at < 0 ? done.findLast((one) => one.startsWith('--config='))?.slice(9) : done[at + 1];
   if (named === undefined) return cli;
   const { services, terminal } = cli;
-  // As it stands on the line: the shell has not read it yet.
+  // The shell has not yet expanded or unquoted the word.
   const file = named.replace(/^~(?=\/)/, terminal.env.HOME ?? '~').replace(/\\(.)|["']/g, '$1');
   return { ...cli, configuration: () => loadConfiguration(services, terminal, file, cli.out.log) };
 }
 
-/** What may stand in the place of the last word. */
+/** Returns the completions for the last word. */
 async function candidates(
   program: Command,
   cli: Cli,

@@ -74,7 +74,11 @@ export function copyCommand(program: Command, withCli: WithCli): void {
     );
 }
 
-/** An address as it was typed; a folder is absolute then. @throws `cli.usage` */
+/**
+ * Validates a typed location for copies, and makes a folder absolute.
+ *
+ * @throws `cli.usage`
+ */
 export function addressOf({ terminal }: { terminal: Pick<Terminal, 'cwd'> }, text: string): string {
   const read = readCopyAddress(text);
   const isFolder = typeof read === 'object' && read.kind === 'folder';
@@ -88,7 +92,7 @@ export function addressOf({ terminal }: { terminal: Pick<Terminal, 'cwd'> }, tex
   return isFolder ? resolve(terminal.cwd, expandHome(read.path)) : text;
 }
 
-/** Details of errors are for the log only. */
+/** Removes the details of errors, which are only for the log. */
 function documentOf({ cluster, copies }: { cluster: string; copies: CopyReport[] }) {
   const plain = ({ detail: _, ...error }: ErrorInfo) => error;
   const told = copies.map(({ error, unreadable, notRemoved, ...report }) => ({

@@ -40,7 +40,7 @@ interface Options {
 
 export function createCommand(program: Command, withCli: WithCli): void {
   const noPart = new Option('--no-part <id>', 'leave out this part; repeatable');
-  // An option of its own, and not the opposite of --part, as its name makes commander believe.
+  // This is a separate option. Because of its name, commander would treat it as the negation of --part.
   noPart.negate = false;
   program
     .command('create')
@@ -84,7 +84,10 @@ export function createCommand(program: Command, withCli: WithCli): void {
     );
 }
 
-/** Each by itself: what fails with one holds up no other. Nothing is copied before all backups are made and reported. */
+/**
+ * Backs up each cluster independently, so that one failure does not stop the others. Copying starts after all backups
+ * are made and reported.
+ */
 async function createAll(cli: Cli, options: Options): Promise<void> {
   const { clusters, problems, file, hint } = await cli.configuration();
   if (clusters.length + problems.length === 0) {
@@ -98,7 +101,7 @@ async function createAll(cli: Cli, options: Options): Promise<void> {
   for (const { name } of clusters) {
     if (isStopped()) throw await cancelled(cli, made);
     const documents: object[] = [];
-    // One document is printed, at the end.
+    // Collects the JSON documents, because only one is printed, at the end.
     const out = Object.create(cli.out, {
       document: { value: (document: object) => documents.push(document) },
     }) as Cli['out'];
@@ -129,7 +132,7 @@ async function create(cli: Cli, name: string, options: Options): Promise<NewBack
   const { context } = cli;
   const config = clusterNamed(await cli.configuration(), name);
   const system = (await cli.services.systems()).find(({ id }) => id === config.system);
-  // Before anybody is asked for a secret.
+  // Validates the options before prompting for a secret.
   checkLabel(label, system);
   const modes = system?.capabilities.modes ?? [];
   const chosen = mode === undefined ? modes[0] : modes.find(({ id }) => id === mode);
@@ -142,7 +145,7 @@ async function create(cli: Cli, name: string, options: Options): Promise<NewBack
   }
   const cluster = await resolved(cli, config);
   const { encryption } = cluster;
-  // What was typed was tested then.
+  // A typed passphrase was already tested at the prompt.
   const knownPassphrase =
     options.newPassphrase === true ||
     (encryption.kind === 'passphrase' && [...cli.answers.values()].includes(encryption.passphrase));
@@ -184,10 +187,10 @@ async function create(cli: Cli, name: string, options: Options): Promise<NewBack
   return { config, id: backup.manifest.id, isHosted: false };
 }
 
-/** @throws `cli.usage` where a backup in that mode is taken can't be chosen */
+/** @throws `cli.usage` if this mode does not allow choosing a server or environment */
 function refuseUnplaced(system: SystemDefinition | undefined, mode: BackupModeInfo | undefined) {
   const takenOn = system?.capabilities.takenOn;
-  // A mode that there is none of is told of as such later.
+  // An unknown mode is reported later.
   if (takenOn !== undefined && mode === undefined) return;
   if (system !== undefined && mode !== undefined && canPlace(system.capabilities, mode.id)) return;
   const which = takenOn === undefined || mode === undefined ? '' : ` in mode "${mode.id}"`;
@@ -198,7 +201,7 @@ function refuseUnplaced(system: SystemDefinition | undefined, mode: BackupModeIn
 }
 
 /**
- * What a backup takes away, e.g. an older one for which there is no room beside it, is agreed to first.
+ * Asks for confirmation if the backup deletes or stops something, e.g. an older backup to make room.
  *
  * @throws `cli.confirmationNeeded`, `cli.notConfirmed`
  */
@@ -216,7 +219,7 @@ async function confirmLoss(
 }
 
 /**
- * Says what a backup would do: on its own as the result, before a backup as a remark.
+ * Prints the plan: as the result of a dry run, or as a note before the backup.
  *
  * @throws `cli.backupBlocked`
  */
@@ -233,7 +236,7 @@ function announce(cli: Cli, name: string, plan: BackupPlan, dryRun: boolean | un
   if (blocked !== undefined) throw cliErrors.backupBlocked(blocked);
 }
 
-/** The parts that are on by default, with those asked for and without those left out. */
+/** Returns the default parts, plus those of --part, minus those of --no-part. */
 function scopeOf(
   system: SystemDefinition | undefined,
   { part = [], noPart = [], only }: Pick<Options, 'part' | 'noPart' | 'only'>,

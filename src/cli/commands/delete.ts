@@ -29,7 +29,7 @@ export function deleteCommand(program: Command, withCli: WithCli): void {
     );
 }
 
-/** Deletes a backup, of a vault or on the platform, after what has to be known was read. */
+/** Shows what will be deleted, asks for confirmation, and deletes a backup from its vault or platform. */
 export async function deleteFound(
   cli: Cli,
   found: FoundBackup | FoundHosted,

@@ -83,7 +83,7 @@ export function diffCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-/** What a backup is compared with. */
+/** What the first backup is compared with: a second backup or the cluster. */
 interface Other {
   session: number;
   name: string;

@@ -16,7 +16,7 @@ import { openContents } from '../openContents';
 import { sourceDocument, withDecryptionOptions } from '../source';
 import type { DecryptionOptions } from '../source';
 
-/** In the place of a file's name. */
+/** The target that means standard output. */
 const STDOUT = '-';
 
 interface Options extends DecryptionOptions {
@@ -59,7 +59,7 @@ export function exportCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-/** The stored bytes, checked as they pass: who reads them learns of damage by the exit code. */
+/** Streams the stored bytes and verifies them on the way. The reader learns of damage from the exit code. */
 async function toStdout(cli: Cli, { vault, backup }: FoundBackup): Promise<void> {
   const stored = await (await cli.services.openVault(vault, cli.context.log)).read(backup);
   const hash = createHash('sha256');
@@ -73,7 +73,7 @@ async function toStdout(cli: Cli, { vault, backup }: FoundBackup): Promise<void>
   checkStored({ name: backup.manifest.file, backup }, hash.digest('hex'), bytes);
 }
 
-/** Node keeps a full disk behind standard output to itself unless it is asked. */
+/** Node does not report a full disk behind standard output unless the write has a callback. */
 function written(out: Writable, chunk: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
     out.write(chunk, (error) => {

@@ -35,7 +35,7 @@ export function findCommand(program: Command, withCli: WithCli): void {
         there.files = page.files !== undefined && by !== 'path';
         return { ...page, items: page.found };
       });
-      // All at once: each page would read the whole backup again.
+      // No paging, because each page would read the whole backup again.
       const all = { ...request, limit: Infinity };
       const { found: inFiles, left } = there.files
         ? await operations.contentsFindInFiles(all, cli.context)

@@ -65,7 +65,7 @@ function documentOf({ content: _, ...version }: Version): object {
   return version;
 }
 
-/** A version with what it changed, as a unified diff. */
+/** Formats a version's change as a unified diff. */
 function patchText(path: string, version: Version, before: Version | undefined): string {
   const { change, created, after, id } = version;
   const since = after === undefined ? '' : `, after ${timeText(after.created)}`;
@@ -77,7 +77,7 @@ function patchText(path: string, version: Version, before: Version | undefined):
   return head + patch;
 }
 
-/** Undefined where it is too long. */
+/** Returns undefined if the content is too long. */
 function textOf(version: Version | undefined): string | undefined {
   if (version === undefined || version.change === 'removed') return '';
   return version.content && layOut(Buffer.from(version.content.bytes)).text;

@@ -30,7 +30,10 @@ interface DownloadOptions extends WhichOptions {
 const GROUP = 'only backups of this group, if the platform has groups, e.g. an environment';
 const ID = 'ID, at least 6 characters of its start, or name of the backup; or GROUP/ID';
 
-/** Backups on platforms. `list`, `show`, `restore` and `delete` find them too; here the cluster is named. */
+/**
+ * Adds `hosted`, for the backups on the platform of a named cluster. `list`, `show`, `restore` and `delete` also find
+ * these backups.
+ */
 export function hostedCommand(program: Command, withCli: WithCli): void {
   const hosted = program
     .command('hosted')
@@ -108,7 +111,7 @@ async function list(cli: Cli, [name = '']: readonly (string | undefined)[], opti
   for (const note of backups.flatMap(notesOf)) out.note(note);
 }
 
-/** Why one can't be used stands in no column. */
+/** Returns the reasons why a backup can't be used, which the table has no column for. */
 function notesOf(backup: HostedBackup): string[] {
   const { name, state, error, fetch, restore } = backup;
   const problems = hostedProblems(backup);

@@ -63,7 +63,7 @@ export function inspectCommand(program: Command, withCli: WithCli): void {
       } else if (vendor === undefined) {
         out.raw(`${JSON.stringify(whole, null, 2)}\n`);
       } else if (error === undefined) {
-        // A script that reads the product's object expects a whole one or none.
+        // A script that reads the vendor's JSON expects a complete object or nothing.
         out.raw(`${vendor.json ?? ''}\n`);
       }
       if (error !== undefined) throw fromErrorInfo(error);
@@ -71,7 +71,7 @@ export function inspectCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-/** The verdict leaves out what the error below it repeats. */
+/** Removes the verdict's text if the error printed below it repeats that text. */
 function terminalSheet(file: InspectedFile): Sheet {
   const sheet = fileSheet(file);
   if (!sheet.verdict || sheet.verdict.text !== file.error?.message) return sheet;
@@ -79,7 +79,7 @@ function terminalSheet(file: InspectedFile): Sheet {
   return { ...sheet, verdict: { tone, title, facts } };
 }
 
-/** Asked for keys of what has none, the command was wrong. */
+/** Reports --kvdetails for a format without keys as a usage error. */
 function withoutKeys(error: unknown): unknown {
   const { code, message } = toErrorInfo(error);
   if (code !== 'core.unsupported') return error;

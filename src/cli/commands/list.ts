@@ -21,10 +21,14 @@ interface Options {
   at?: string;
 }
 
-/** Milliseconds of the units of `--since`. */
+/** The units of `--since`. */
 const UNITS = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 } as const;
 
-/** `2026-05-03`, or how long ago: `12h`, `7d`. @throws `InvalidArgumentError` */
+/**
+ * Parses a date (`2026-05-03`) or an age (`12h`, `7d`).
+ *
+ * @throws `InvalidArgumentError`
+ */
 function timeSince(text: string): Date {
   const [, count, unit] = /^(\d+)([mhdw])$/.exec(text) ?? [];
   const time =
@@ -68,7 +72,8 @@ export function listCommand(program: Command, withCli: WithCli): void {
           return;
         }
         const configuration = await cli.configuration();
-        // Asked meanwhile: the vaults' backups wait for no platform. Scripts with --quiet take those of the vaults.
+        // Platforms are queried in parallel, so that they don't delay the vaults' backups. With --quiet, scripts get
+        // only the vaults' backups.
         const platforms = out.options.quiet
           ? Promise.resolve([])
           : listHosted(cli, cluster).then((lists) =>
@@ -86,11 +91,11 @@ export function listCommand(program: Command, withCli: WithCli): void {
           problems,
           copiesUnknown,
         } = await listBackups(cli, { cluster, adopt: true });
-        // Backups outlive a cluster's entry in the file; only an unknown name with none is a mistake.
+        // Backups outlive their cluster's configuration, so an unknown name is only an error if it has no backups.
         if (cluster !== undefined && all.length === 0 && failures.length === 0) {
           clusterNamed(configuration, cluster);
         }
-        // What a policy says of a backup hangs on all others.
+        // The policy's decision about a backup depends on all other backups, so this comes before filtering.
         const facts = await policyFacts(cli, all);
         const found = all
           .filter(({ backup: { manifest } }) => isWanted(manifest.created, manifest.label))
@@ -106,7 +111,7 @@ export function listCommand(program: Command, withCli: WithCli): void {
         } else if (out.options.quiet) {
           out.text(found.map(({ backup }) => `${backup.manifest.id}\n`).join(''));
         } else if (found.length === 0) {
-          // What could not be read may hold some.
+          // A vault or platform that could not be read may contain backups.
           const kept = (await platforms).some(
             ({ backups = [], error }) => backups.length > 0 || error,
           );
@@ -123,7 +128,7 @@ export function listCommand(program: Command, withCli: WithCli): void {
     );
 }
 
-/** Copies by their addresses: what is restored, verified and opened by them. */
+/** Prints the copies with their addresses, which are used to restore, verify and open them. */
 function tellCopies(
   { out, services }: Cli,
   copies: readonly FoundBackup[],
@@ -147,7 +152,7 @@ function tellCopies(
     out.text(`Copies that can't be read:\n${pathsOf(problems.map(({ path }) => path))}`);
 }
 
-/** What a platform keeps, below what the vaults hold. */
+/** Prints a platform's backups, below those of the vaults. */
 function tellHosted(cli: Cli, { config, system, backups = [], warnings = [], error }: HostedList) {
   const { out } = cli;
   const { title = '', group } = system.capabilities.hosted ?? {};

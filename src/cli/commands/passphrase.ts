@@ -83,7 +83,7 @@ function variableOf({ name, encryption }: ClusterConfig): string {
   });
 }
 
-/** Nothing is asked of the cluster itself. */
+/** This command does not connect to the cluster, so it needs no connection secrets. */
 function withoutSecrets({ connection }: ClusterConfig): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(connection).filter(([, value]) => typeof value !== 'object'),
@@ -95,7 +95,7 @@ async function tryAll(cli: Cli, { vault, connected, decryption }: ResolvedCluste
   return operations.tryPassphrases({ vault, cluster: connected.name, decryption }, cli.context);
 }
 
-/** On a terminal, former passphrases may be typed until all opens. */
+/** In a terminal, prompts for previous passphrases until all backups can be opened. */
 async function askFormer(cli: Cli, cluster: ResolvedCluster, first: TriedBackup[]) {
   let tried = first;
   for (;;) {
@@ -126,8 +126,8 @@ function triedTable(tried: readonly TriedBackup[], now: Date): string {
 }
 
 /**
- * Writes into the configuration that a cluster's backups are encrypted with a passphrase. Existing backups stay as they
- * are. Where the passphrase comes from is said, as the file never holds it.
+ * Turns on passphrase encryption for a cluster in the configuration. Existing backups are not changed. Prints where the
+ * passphrase is read from, because the file never contains it.
  *
  * @throws `config.unreadable`, `config.notWritten`
  */
@@ -142,7 +142,7 @@ async function turnOnEncryption(
   const decoded = await readConfigText(file);
   if (decoded === undefined) throw configErrors.unreadable({ message: `${file} can't be read.` });
   const { text, encoding } = decoded;
-  // As the editor names it, which keeps secrets of at most 64 characters.
+  // The same name as in the editor, which limits the names of secrets to 64 characters.
   const secret = `${name}.passphrase`.slice(-64);
   const reference = { passphrase: { secret } };
   const after = editConfig(text, ['clusters', name, 'encryption'], reference);

@@ -25,7 +25,7 @@ export function unpinCommand(program: Command, withCli: WithCli): void {
 
 function pinning(withCli: WithCli, pin: boolean): ReturnType<WithCli> {
   return withCli<object>(async (cli, [texts]) => {
-    // All are found before the first is changed.
+    // Finds all backups before changing any.
     const found: FoundBackup[] = [];
     for (const text of [texts ?? []].flat()) found.push(await findBackup(cli, text));
     const operations = await cli.operations();

@@ -54,7 +54,7 @@ export function pruneCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-/** @throws `cli.usage` where another policy than the configuration's is to be carried out */
+/** @throws `cli.usage` if policy options are given without --dry-run */
 function refuseTrial(options: Options): void {
   if (!saysPolicy(options) || options.dryRun) return;
   throw cliErrors.usage({
@@ -85,7 +85,7 @@ async function prune(cli: Cli, cluster: ClusterConfig, options: Options) {
   return { ...planned, ...result };
 }
 
-/** What will lie where the configuration has backups copied, within a year. */
+/** Forecasts the copies at each configured location for the next year. */
 async function copiesOf(
   { services, context }: Cli,
   operations: Operations,
@@ -102,7 +102,7 @@ async function copiesOf(
   return forecastCopies(copies, { ...configured, ...policy }, backups, { from, until, key });
 }
 
-/** No secret is looked up for backups that lie in a vault. */
+/** Secrets are only resolved for backups on a platform. */
 async function placeOf(cli: Cli, cluster: ClusterConfig): Promise<PolicyPlace> {
   const definition = (await cli.services.systems()).find(({ id }) => id === cluster.system);
   const mode = cluster.policy?.mode;
@@ -112,7 +112,7 @@ async function placeOf(cli: Cli, cluster: ClusterConfig): Promise<PolicyPlace> {
   return { cluster: await resolved(cli, cluster), mode };
 }
 
-/** @throws `cli.usage` for numbers that can't be meant */
+/** @throws `cli.usage` if the resulting policy has a blocker */
 function retentionOf({ policy = {} }: ClusterConfig, options: PolicyOptions): VaultRetention {
   const { schedules = [], manualCount, maxBackups, timeZone, smallerBy } = policy;
   const counts = defined({ manualCount, maxBackups });

@@ -82,8 +82,8 @@ function stepNamed({ steps }: Recovery, id: string): RecoveryStep {
 }
 
 /**
- * What was given, and for the rest what the step proposes. A secret comes from a variable, or is typed unseen: it never
- * stands on the command line.
+ * Collects the answers for a step: from the options, else the step's proposals, else a prompt. A secret comes from a
+ * variable or a hidden prompt, never from the command line.
  */
 async function answersOf(
   cli: Cli,

@@ -70,14 +70,14 @@ export function rehearseCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-/** A backup that a platform keeps; without `ref` the one that is rehearsed as a rule. */
+/** A backup on a platform. Without `ref`, the default backup for rehearsals is used. */
 interface HostedSource {
   name: string;
   cluster: ResolvedCluster;
   ref?: HostedRef;
 }
 
-/** A cluster's newest backup, or the one that is named: of a vault, or kept by a platform. */
+/** Returns the named backup, or the newest backup of the named cluster, from a vault or a platform. */
 async function sourceOf(cli: Cli, text: string): Promise<ChosenSource | HostedSource> {
   const { clusters } = await cli.configuration();
   const config = clusters.find(({ name }) => name === text);
@@ -110,7 +110,10 @@ async function newestOf(cli: Cli, name: string): Promise<ChosenSource> {
   });
 }
 
-/** By hand only: plan, confirmation, the restore into an environment of its own, and its end. */
+/**
+ * Rehearses on a platform, which is only done by hand: plans, confirms, restores into a new environment, and offers to
+ * remove it.
+ */
 async function rehearseHosted(
   cli: Cli,
   { name, cluster, ref }: HostedSource,
@@ -136,7 +139,7 @@ async function rehearseHosted(
   const question = `${backup} will be restored into the new environment ${place}, which may cost money. Type the cluster's name to confirm: `;
   await confirmByTyping(cli, yes, question, name);
   const later = `It may cost money until you remove it: cluster-backup rehearse ${name} --remove ${place}`;
-  /** Also of one in which the restore failed: there may be something to look at. */
+  /** Also offered after a failed restore, because the user may want to inspect the environment first. */
   const end = async (): Promise<boolean> => {
     const remains = `You can inspect ${place} now. Remove it? [y/N] `;
     const answer = yes

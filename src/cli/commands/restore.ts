@@ -40,7 +40,7 @@ import {
 import type { DecryptionOptions, SourceDocument } from '../source';
 import { counted, firstNames } from '../../text/figures';
 
-/** What every restore is told. */
+/** The options that all restores have. */
 export interface RestoreOptions extends ChoiceOptions {
   dryRun?: boolean;
   yes?: boolean;
@@ -52,14 +52,14 @@ interface Options extends RestoreOptions, DecryptionOptions, PayloadOptions {
   checkTokenEnv?: string;
 }
 
-/** What is restored into which cluster, and how it is named in `--json`. */
+/** What to restore into which cluster, and how the source appears in the `--json` output. */
 interface Target {
   source: SourceRef;
   cluster: ResolvedCluster;
   decryption?: DecryptionSecrets;
   payloads?: Record<string, string>;
   document?: { source: SourceDocument };
-  /** To check with afterwards, where the backup brings other tokens back. */
+  /** The token for the check after the restore, if the backup replaces the cluster's tokens. */
   checkToken?: string | undefined;
 }
 
@@ -118,7 +118,7 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-/** On a new machine, one line of configuration is all that is missing. */
+/** Adds an example to the error for a missing configuration. A new machine needs only that one line. */
 function withExample(error: unknown, name: string): unknown {
   const { code, message, next } = toErrorInfo(error);
   if (code !== 'cli.noConfiguration') return error;
@@ -129,7 +129,7 @@ function withExample(error: unknown, name: string): unknown {
   });
 }
 
-/** Restores a backup that its platform keeps. */
+/** Restores a backup on its platform. */
 export function restoreHosted(
   cli: Cli,
   { cluster, hosted }: FoundHosted,
@@ -138,7 +138,7 @@ export function restoreHosted(
   return restoreFrom(cli, { source: { kind: 'hosted', ...refOf(hosted) }, cluster }, options);
 }
 
-/** Plan, confirmation, the act. */
+/** Plans a restore, asks for confirmation, and runs it. */
 async function restoreFrom(
   cli: Cli,
   { document, checkToken, ...target }: Target,
@@ -191,7 +191,7 @@ async function restoreFrom(
   for (const problem of result.hosted ? hostedProblems(result.hosted) : []) out.warn(problem);
 }
 
-/** Options that say nothing to a platform which restores its own backups. */
+/** The options that have no effect if a platform restores its own backups. */
 const OF_THE_VAULT = {
   only: '--only',
   except: '--except',
@@ -217,7 +217,10 @@ function refuseForeign(system: string, options: Options): void {
   });
 }
 
-/** Who can't be asked has not agreed to lose the present state: a flag says it. */
+/**
+ * With --yes, refuses a restore whose safety backup does not fit. Only --no-safety-backup agrees to losing the current
+ * state.
+ */
 function refuseUnsaved({ cluster, items }: AnyPlan): void {
   const full = items.find(({ code }) => code === NO_ROOM);
   if (full === undefined) return;
@@ -227,7 +230,7 @@ function refuseUnsaved({ cluster, items }: AnyPlan): void {
   });
 }
 
-/** What was chosen and could not be done is not passed over in silence. */
+/** Warns about chosen objects that were not restored. */
 function noteLeft(cli: Cli, { changes = [] }: AnyPlan): void {
   const { conflict, cannot } = countActions(changes);
   if (conflict > 0) {
@@ -242,7 +245,7 @@ function noteLeft(cli: Cli, { changes = [] }: AnyPlan): void {
   }
 }
 
-/** The token to check with where other tokens come back; without one the present token is tried. */
+/** Gets the token for the check after a restore that replaces the tokens. Without one, the current token is tried. */
 async function askToCheckWith(
   cli: Cli,
   plan: AnyPlan,
@@ -270,7 +273,7 @@ async function askToCheckWith(
 }
 
 /**
- * A restore that leaves out chosen objects does not end well, so neither does its dry run.
+ * A restore that leaves out chosen objects fails, so its dry run fails too.
  *
  * @throws `core.notRestorable`
  */

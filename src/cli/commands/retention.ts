@@ -28,7 +28,7 @@ import {
 } from './retention/policyOptions';
 import type { PolicyOptions } from './retention/policyOptions';
 
-/** How long a platform keeps its backups: its own settings. */
+/** Adds `retention`, for a platform's own settings of how long it keeps backups. */
 export function retentionCommand(program: Command, withCli: WithCli): void {
   const retention = program
     .command('retention')
@@ -124,7 +124,7 @@ interface PreviewOptions extends PolicyOptions {
 }
 
 const MONTHS = 12;
-/** As far as one can look: a forecast of hours over more years would take its time. */
+/** Limited because forecasting an hourly schedule over more years would be slow. */
 const FARTHEST_YEARS = 10;
 
 export function previewRetentionCommand(retention: Command, withCli: WithCli): void {
@@ -196,7 +196,7 @@ export function previewRetentionCommand(retention: Command, withCli: WithCli): v
   );
 }
 
-/** Each group by itself, since limits hold for each; one without backups where there is none. */
+/** Splits the backups by group, because limits apply to each group. Without backups, returns one empty group. */
 function groupsOf(
   existing: readonly RetainedBackup[] = [],
   only: string | undefined,
@@ -223,7 +223,7 @@ function refuseDates(moments: readonly Date[], now: Date): void {
   });
 }
 
-/** The last moment of this month and of the next eleven. */
+/** Returns the last moment of this month and of the next eleven. */
 function monthEnds(now: Date): Date[] {
   return Array.from(
     { length: MONTHS },
@@ -233,7 +233,7 @@ function monthEnds(now: Date): Date[] {
 
 function dates(text: string, before: Date[] = []): Date[] {
   const date = new Date(`${text}T23:59:59.999Z`);
-  // A day that is not there, 30 February, would roll over.
+  // A date that does not exist, such as 30 February, would roll over.
   const isDay = !Number.isNaN(date.getTime()) && date.toISOString().startsWith(`${text}T`);
   if (!isDay) throw new InvalidArgumentError('Write a date as YYYY-MM-DD.');
   return [...before, date];

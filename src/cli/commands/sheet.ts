@@ -29,7 +29,7 @@ export function sheetCommand(program: Command, withCli: WithCli): void {
         const missing = leftOut.flatMap(({ cluster }) => cluster ?? []);
         const sheet = recoverySheet(clusters, cli.services.clock.now(), missing);
         cli.out.document({ sheet });
-        // As it is: what was asked for is not masked.
+        // Printed raw, so that requested passphrases are not masked.
         if (!cli.out.options.json) cli.out.raw(sheet);
         const { rememberSheet } = await import('../../app/state/printedSheets');
         const { state } = await cli.services.folders();

@@ -61,7 +61,7 @@ export function verifyCommand(program: Command, withCli: WithCli): void {
         verification,
         encryption,
         storedBytes,
-        // Of a damaged file only a part was read, and the hash is of that part.
+        // A damaged file is only read in part, so its hash is omitted.
         ...(error === undefined && { storedSha256 }),
         report,
       });
@@ -80,13 +80,13 @@ interface Checked {
   verification: Verification;
 }
 
-/** Megabytes a second, where the policy says nothing. */
+/** The read rate if the policy sets none. */
 const RATE = 50;
 
 /**
- * Checks now what the agent would: all backups whose check is due by the policy, the oldest check first.
+ * Verifies what the agent would: all backups that are due according to the policy, least recently verified first.
  *
- * @throws the first damage that was found, after all have been read
+ * @throws the first damage found, after all backups have been read
  */
 async function verifyDue(cli: Cli, name: string | undefined, all: boolean): Promise<void> {
   const clusters = (await clustersWithPolicy(cli, name, { all })).filter(
@@ -123,7 +123,7 @@ async function* checksOf(
   const operations = await cli.operations();
   const vault = await cli.services.openVault(folder, cli.context.log);
   const decryption = await availableDecryption(cli, { name, vault: folder, ...config });
-  // One that was left to another, or that can't be read, is not tried again in this run.
+  // A backup that was left to another process, or can't be read, is not tried again in this run.
   const tried = new Set<string>();
   for (;;) {
     throwIfCancelled(cli.context.signal);
@@ -139,7 +139,7 @@ async function* checksOf(
       .scheduledCheck({ ...place, id, decryption, rate, rhythm }, cli.context)
       .catch(async (error: unknown) => {
         if (!isUnwritable(error)) throw error;
-        // A vault that can't be written can be checked all the same; the result is shown only.
+        // A read-only vault can still be verified. The result is shown, but not recorded.
         const source = { kind: 'backup', vault: folder, id } as const;
         return (await operations.verify({ source, decryption }, cli.context)).verification;
       });
@@ -149,7 +149,7 @@ async function* checksOf(
   }
 }
 
-/** Without what opens them, the stored bytes are checked all the same. */
+/** If the decryption secrets are missing, the stored bytes are still verified. */
 async function availableDecryption(cli: Cli, cluster: ClusterConfig) {
   try {
     return await resolvedDecryption(cli, cluster);

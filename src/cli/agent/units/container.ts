@@ -6,28 +6,28 @@ import type { Cli } from '../../cli';
 import { configTextOf, needsOf } from './needs';
 import type { AgentNeeds } from './needs';
 
-/** How things lie in the agent's container. */
+/** The paths, port and user inside the agent's container. */
 export const INSIDE = {
   config: '/etc/cluster-backup/cluster-backup.jsonc',
-  /** Journal, state and the default vault; also what `~` means. */
+  /** Contains the activity log, the state and the default vault. `~` expands to this folder. */
   home: '/var/lib/cluster-backup',
   secrets: '/run/secrets',
   program: '/opt/cluster-backup',
   port: 9745,
-  /** The user `node` of Node's own images. */
+  /** The user `node` of the official Node images. */
   uid: 1000,
 } as const;
 
-/** Seconds that a running backup has to clear up after itself. */
+/** How long a running backup may take to clean up when the container stops. */
 export const STOP_SECONDS = 90;
 
 export interface ContainerOptions {
   image: string;
-  /** The configuration's text. */
+  /** The text of the configuration file. */
   config: string;
-  /** By the paths inside. */
+  /** With the paths inside the container. */
   needs: AgentNeeds;
-  /** Where the files of the needs are on this machine, in the same order. */
+  /** The paths of `needs.files` on this machine, in the same order. */
   filesHere: readonly string[];
 }
 
@@ -37,7 +37,6 @@ export interface Kept {
   path: string;
 }
 
-/** What the image is started with. */
 export const ARGUMENTS = [
   'agent',
   '--config',
@@ -46,7 +45,7 @@ export const ARGUMENTS = [
   `0.0.0.0:${INSIDE.port}`,
 ] as const;
 
-/** Environment of the agent: where its things lie. The secrets' variables name files. */
+/** Returns the agent's environment variables: its home folder, and the file of each secret. */
 export function environmentOf({ secrets }: AgentNeeds): Record<string, string> {
   return {
     CLUSTER_BACKUP_HOME: INSIDE.home,
@@ -57,7 +56,7 @@ export function environmentOf({ secrets }: AgentNeeds): Record<string, string> {
   };
 }
 
-/** The agent's own folder, and the vaults that do not lie in it. */
+/** Returns the agent's home folder, and the vaults outside it. */
 export function keptFolders({ vaults }: AgentNeeds): Kept[] {
   const others = vaults.filter(
     (path) => path !== INSIDE.home && !path.startsWith(`${INSIDE.home}/`),
@@ -68,7 +67,7 @@ export function keptFolders({ vaults }: AgentNeeds): Kept[] {
   ];
 }
 
-/** Certificates and keys, each once and with a name of its own. */
+/** Returns the certificate and key files without duplicates, each with a unique name. */
 export function filesOf({ needs, filesHere }: ContainerOptions) {
   const here = new Map(needs.files.map((path, index) => [path, filesHere[index] ?? path]));
   return [...here].map(([path, from], index) => ({
@@ -78,12 +77,12 @@ export function filesOf({ needs, filesHere }: ContainerOptions) {
   }));
 }
 
-/** Changes with the text, so that a changed configuration reaches a running service. */
+/** Returns a short hash of the configuration, so that a change reaches a running service. */
 export function fingerprint(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 12);
 }
 
-/** Lines that say what there is to look after, and what of it the container lacks. */
+/** Returns comment lines that list the clusters with a policy, and what they need that the container lacks. */
 export function lookedAfter({ clusters, hostOnly }: AgentNeeds): string[] {
   return [
     clusters.length === 0
@@ -99,9 +98,9 @@ export function lookedAfter({ clusters, hostOnly }: AgentNeeds): string[] {
 }
 
 /**
- * The configuration as the agent will read it inside of a container, where its paths lead elsewhere.
+ * Reads the configuration as the agent will read it in a container, where its paths resolve differently.
  *
- * @throws `config.unreadable` and what reading the configuration throws
+ * @throws `config.unreadable`, and the errors of parsing the configuration
  */
 export async function containerFacts(
   cli: Cli,
@@ -117,16 +116,16 @@ export async function containerFacts(
     config,
     configHere: here.file,
     needs: needsOf(inside.clusters, systems),
-    // The same clusters and fields in the same order, so the same files.
+    // Both lists come from the same clusters and fields, so the files are in the same order.
     filesHere: needsOf(here.clusters, systems).files,
   };
 }
 
 /**
- * A Dockerfile for an image of the agent, since none is published.
+ * Returns a Dockerfile for the agent, because no image is published.
  *
- * @param needs by the paths inside
- * @param folder absolute folder of the installed program: the one with `dist` in it
+ * @param needs with the paths inside the container
+ * @param folder the absolute folder of the installed program, which contains `dist`
  */
 export function dockerfile(image: string, needs: AgentNeeds, folder: string): string {
   const { program, home, port, uid } = INSIDE;

@@ -19,7 +19,7 @@ export interface KubernetesOptions extends ContainerOptions {
 const NAME = 'cluster-backup-agent';
 const FILES = 'cluster-backup-files';
 
-/** Manifests for Kubernetes, for whatever namespace they are applied in. */
+/** Returns the Kubernetes manifests. They set no namespace. */
 export function kubernetesManifests(options: KubernetesOptions): string {
   const documents = [configMap(options), claim(options), deployment(options), service()];
   return [heading(options), ...documents].join('---\n');
@@ -210,7 +210,7 @@ spec:
 `;
 }
 
-/** `$(NAME)` in arguments and values stands for a variable; `$$` is one dollar sign. */
+/** Quotes an argument or value. Kubernetes expands `$(NAME)` as a variable, and `$$` to one dollar sign. */
 function expansionFree(text: string): string {
   return yamlText(text.replaceAll('$(', '$$$$('));
 }

@@ -15,33 +15,33 @@ import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { isLoopback } from '../listen';
 
-/** A secret that a service has to be given. */
+/** A secret that the agent's service must be given. */
 export interface NeededSecret {
-  /** The environment variable in which it is looked for; `<variable>_FILE` names a file with it. */
+  /** The environment variable with the secret. Alternatively, `<variable>_FILE` names a file that contains it. */
   variable: string;
-  /** For the person. */
+  /** A description for the user. */
   title: string;
-  /** What stands for it in a file of variables, where that is something else. */
+  /** The variable and description to use in an environment file, if they differ. */
   inVariables?: { variable: string; title: string };
 }
 
-/** What the agent has to have where it runs, as its configuration says. */
+/** What the agent requires on the machine where it runs, according to its configuration. */
 export interface AgentNeeds {
-  /** Names of the clusters that it looks after; empty: the configuration has no policy yet. */
+  /** The names of the clusters with a policy. */
   clusters: string[];
-  /** Folders of the vaults, and those that copies go to: it writes there. */
+  /** The folders that the agent writes to: vaults and copy locations. */
   vaults: string[];
-  /** Certificates and keys that it reads, as often as they are named. */
+  /** The certificate and key files that the agent reads, including duplicates. */
   files: string[];
   secrets: NeededSecret[];
-  /** What a container does not have, by cluster. */
+  /** What each cluster requires that a container does not have. */
   hostOnly: string[];
 }
 
 /**
- * What the clusters with a policy need; what all of them need where none has one, for one may get it later.
+ * Returns the requirements of the clusters with a policy. If no cluster has one yet, returns those of all clusters.
  *
- * @param clusters as the agent will read them, for the paths are those of the place where it runs
+ * @param clusters as the agent will read them, because paths depend on where it runs
  */
 export function needsOf(
   clusters: readonly ClusterConfig[],
@@ -76,7 +76,6 @@ export function needsOf(
   };
 }
 
-/** Where copies of a cluster's backups go. */
 function copyPlaces({ policy }: ClusterConfig): (CopyAddress & { to: string })[] {
   return (policy?.copies ?? []).flatMap(({ to }) => {
     const read = readCopyAddress(to);
@@ -84,7 +83,10 @@ function copyPlaces({ policy }: ClusterConfig): (CopyAddress & { to: string })[]
   });
 }
 
-/** The keys of all buckets: the client of AWS reads them from variables, or from one file with a section a profile. */
+/**
+ * Returns the credentials for all buckets. The AWS client reads them from variables, or from one file with a section
+ * per profile.
+ */
 function bucketKeys(places: readonly (CopyAddress & { to: string })[]): NeededSecret[] {
   const buckets = places.filter((place) => place.kind === 's3');
   if (buckets.length === 0) return [];
@@ -117,12 +119,12 @@ function pathsOf({ connection, encryption }: ClusterConfig, system: SystemDefini
   return [...values, ...keys].filter((path) => typeof path === 'string');
 }
 
-/** Where an entry says how its cluster is reached; without any of them, systems look on the machine they run on. */
+/** The connection fields that give a cluster's address. Without any of them, systems connect to the local machine. */
 const ADDRESSES = ['address', 'host', 'context', 'clientBundle'];
 
 /**
- * What of an entry is there on a machine and not in a container on it: programs of hooks, sockets, addresses that mean
- * the machine itself. In words, for a person.
+ * Describes, for the user, what a cluster uses that exists on the host but not in a container: programs of hooks,
+ * sockets and loopback addresses.
  */
 export function hostOnly(cluster: ClusterConfig): string[] {
   const { connection, policy = {} } = cluster;
@@ -159,18 +161,18 @@ function isHere(value: string): boolean {
   return URL.canParse(value) && isLoopback(new URL(value).hostname.replace(/^\[|\]$/g, ''));
 }
 
-/** What the agent finds where another user runs it: `~` and the folders of its own are that user's. */
+/** The configuration as another user's agent reads it: `~` and the default folders are that user's. */
 export interface OfUser {
   clusters: readonly ClusterConfig[];
-  /** Journal and state. */
+  /** The folders of the activity log and the state. */
   folders: string[];
 }
 
 /**
- * The configuration as another user's agent reads it, and where that user's things lie. A service has no variables of a
- * login, so the folders are those that the XDG rules name where none is set.
+ * Reads the configuration as another user's agent would, and returns that user's folders. A service has no login
+ * environment, so these are the XDG defaults.
  *
- * @throws `cli.usage` where there is no such user, `config.unreadable`
+ * @throws `cli.usage` if the user does not exist, `config.unreadable`
  */
 export async function ofUser(cli: Cli, user: string): Promise<OfUser> {
   const home = await homeOf(user);
@@ -188,14 +190,18 @@ export async function ofUser(cli: Cli, user: string): Promise<OfUser> {
   return { clusters, folders: [activities, state] };
 }
 
-/** The text of the configuration in whatever encoding it was saved. @throws `config.unreadable`, `config.tooLarge` */
+/**
+ * Reads the configuration file in whichever encoding it was saved.
+ *
+ * @throws `config.unreadable`, `config.tooLarge`
+ */
 export async function configTextOf(file: string): Promise<string> {
   const decoded = await readConfigText(file);
   if (decoded !== undefined) return decoded.text;
   throw configErrors.unreadable({ message: `The configuration file ${file} no longer exists.` });
 }
 
-/** As the system has it, whether its users stand in a file or in a directory. */
+/** Uses `getent`, which finds both local users and those of a directory service. */
 async function homeOf(user: string): Promise<string> {
   const entry = await promisify(execFile)('getent', ['passwd', '--', user]).then(
     ({ stdout }) => stdout.trim().split(':'),

@@ -12,15 +12,15 @@ import type { ContainerOptions } from './container';
 import { commentText, shellWord, yamlText } from '../../../text/escape';
 
 export interface SwarmOptions extends ContainerOptions {
-  /** The configuration on this machine: `docker stack deploy` reads it from there. */
+  /** The path of the configuration on this machine, where `docker stack deploy` reads it. */
   configHere: string;
-  /** Host name of the node that keeps the vault; left out: the one with a label. */
+  /** The host name of the node that stores the vault. Default: the node with the label. */
   node?: string | undefined;
 }
 
 const LABEL = 'cluster-backup';
 
-/** A stack file for a Docker Swarm. */
+/** Returns a stack file for a Docker Swarm. */
 export function swarmStack(options: SwarmOptions): string {
   const { needs, image, config, configHere, node } = options;
   const { secrets } = needs;
@@ -109,7 +109,7 @@ export function swarmStack(options: SwarmOptions): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Without another program in the image than Node. */
+/** The health check uses Node, so that the image needs no other program. */
 const HEALTH = `fetch('http://127.0.0.1:${INSIDE.port}/healthz').then(r => process.exit(r.ok ? 0 : 1), () => process.exit(1))`;
 
 function secretMount(source: string, target: string): string[] {
@@ -122,7 +122,7 @@ function secretMount(source: string, target: string): string[] {
   ];
 }
 
-/** `$` begins a variable in a stack file. */
+/** Quotes a value. In a stack file, `$` starts a variable. */
 function literal(text: string): string {
   return yamlText(text.replaceAll('$', '$$$$'));
 }

@@ -3,29 +3,29 @@ import type { AgentNeeds } from './needs';
 
 export interface SystemdOptions {
   needs: AgentNeeds;
-  /** Program and arguments up to `agent`, absolute. */
+  /** The command line before `agent`, with absolute paths. */
   program: readonly string[];
   /** Absolute path of the configuration. */
   config: string;
-  /** Where metrics and health are told, `host:port`; undefined: nowhere. */
+  /** The `host:port` for metrics and health, or undefined for no server. */
   listen: string | undefined;
-  /** Folders besides the vaults that it writes to: journal and state. */
+  /** The folders that the agent writes to besides the vaults: activity log and state. */
   folders: readonly string[];
-  /** Kept in the environment of the service, such as `CLUSTER_BACKUP_HOME`; no secrets. */
+  /** The service's environment variables, such as `CLUSTER_BACKUP_HOME`. Must not contain secrets. */
   environment: Readonly<Record<string, string>>;
   /** For the user's own service manager, without root. */
   user: boolean;
-  /** Who it runs as, for a unit of the system. */
+  /** The user that a system unit runs as. */
   runAs: string;
-  /** That is not the one who prints it. */
+  /** Whether `runAs` differs from the current user. */
   isOther: boolean;
-  /** Secrets as credentials of systemd instead of a file of variables. */
+  /** Passes secrets as systemd credentials instead of an environment file. */
   credentials: boolean;
 }
 
 const NAME = 'cluster-backup-agent';
 
-/** A unit file for systemd, with comments that say what to do with it. */
+/** Returns a systemd unit file, with installation instructions as comments. */
 export function systemdUnit(options: SystemdOptions): string {
   const { needs, program, config, listen, user, runAs, environment } = options;
   const written = [...new Set([...needs.vaults, ...options.folders])];
@@ -114,7 +114,7 @@ function secretLines({ needs, user, credentials }: SystemdOptions): string[] {
   ];
 }
 
-/** What can be forbidden to a program that talks to clusters and runs a person's hooks. */
+/** Returns the restrictions that still let the agent connect to clusters and run the user's hooks. */
 function hardening({ user, runAs }: SystemdOptions, written: readonly string[]): string[] {
   const anywhere = [
     'NoNewPrivileges=yes',
@@ -142,7 +142,7 @@ function hardening({ user, runAs }: SystemdOptions, written: readonly string[]):
     'ProtectKernelTunables=yes',
     'RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK',
     'RestrictNamespaces=yes',
-    // Root without any could not read what belongs to others, such as the vault of another user.
+    // Without capabilities, root could not read the files of other users, such as their vault.
     `CapabilityBoundingSet=${runAs === 'root' ? 'CAP_DAC_OVERRIDE CAP_FOWNER CAP_CHOWN' : ''}`,
     'SystemCallFilter=@system-service',
     'SystemCallErrorNumber=EPERM',

@@ -16,7 +16,7 @@ import { cliErrors } from '../../cliErrors';
 import { clusterNamed } from '../../configuration';
 import { resolved } from '../../secrets';
 
-/** A policy, as far as it is to be another than the one that holds. */
+/** The options that override parts of the current policy. */
 export interface PolicyOptions {
   schedule?: RetentionSchedule[];
   withoutSchedules?: boolean;
@@ -26,7 +26,7 @@ export interface PolicyOptions {
 
 export const CLUSTER_HELP = 'name of a cluster of the configuration';
 
-/** @param whose backups: those of a platform, or of a vault, whose intervals may be of seconds and minutes */
+/** @param storage where the backups are stored; only a vault allows intervals of seconds and minutes */
 export function withPolicyOptions(command: Command, whose: Whose = 'platform'): Command {
   return command
     .option(
@@ -40,7 +40,7 @@ export function withPolicyOptions(command: Command, whose: Whose = 'platform'): 
 }
 
 /**
- * The cluster of that name, its secrets resolved.
+ * Returns the named cluster with its secrets resolved, if its platform has retention settings.
  *
  * @throws `core.unsupported`, `core.unknownCluster`
  */
@@ -55,7 +55,11 @@ export async function retentionCluster(cli: Cli, name: string): Promise<Resolved
   return resolved(cli, config);
 }
 
-/** One kind of what is kept; the first where none is named. @throws `cli.usage` */
+/**
+ * Returns the settings for the named kind of environment, or for the first kind if none is named.
+ *
+ * @throws `cli.usage`
+ */
 export function kindNamed({ kinds }: RetentionSettings, name: string | undefined): RetentionOfKind {
   const found = name === undefined ? kinds[0] : kinds.find(({ id }) => id === name);
   if (found !== undefined) return found;
@@ -65,7 +69,11 @@ export function kindNamed({ kinds }: RetentionSettings, name: string | undefined
   });
 }
 
-/** The policy that holds, with what the options say in the place of it. @throws `cli.usage` */
+/**
+ * Returns the policy with the options' overrides applied.
+ *
+ * @throws `cli.usage`
+ */
 export function policyWith(policy: RetentionPolicy, options: PolicyOptions): RetentionPolicy {
   const { schedule, withoutSchedules, manualCount, maxBackups } = options;
   if (schedule !== undefined && withoutSchedules === true) {
@@ -78,7 +86,6 @@ export function policyWith(policy: RetentionPolicy, options: PolicyOptions): Ret
   };
 }
 
-/** Whether the options say anything about the policy. */
 export function saysPolicy(options: PolicyOptions): boolean {
   const { schedule, withoutSchedules, manualCount, maxBackups } = options;
   return [schedule, withoutSchedules, manualCount, maxBackups].some((one) => one !== undefined);
