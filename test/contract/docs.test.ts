@@ -2,6 +2,7 @@ import { CommanderError } from 'commander';
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import { parse } from 'yaml';
 import { createProgram } from '../../src/cli/program';
 import { manifestSchema } from '../../src/core/manifest';
 import { referencePages } from '../support/reference/pages';
@@ -18,6 +19,7 @@ const pages = [
   'ARCHITECTURE.md',
   'CONTRIBUTING.md',
   'CHANGELOG.md',
+  'SECURITY.md',
   ...filesIn('docs', '.md'),
 ];
 
@@ -113,6 +115,16 @@ describe('the documentation', () => {
         assert.ok(step === '' || steps.includes(step), `${page}: step ${step}`);
       }
     }
+  });
+
+  it('names the commands that the workflow runs on Linux, Windows and macOS', () => {
+    const workflow = read('.github/workflows/ci.yml');
+    const { jobs } = parse(workflow) as { jobs: Record<string, { steps: { run?: string }[] }> };
+    const commands = Object.values(jobs).flatMap(({ steps }) => steps.flatMap((s) => s.run ?? []));
+    assert.deepEqual(commands, ['bash .ci/run', 'npm test']);
+    for (const os of ['ubuntu', 'windows', 'macos']) assert.ok(workflow.includes(`${os}-latest`));
+    assert.match(read('CONTRIBUTING.md'), /`\.ci\/run`/);
+    assert.match(read('README.md'), /^ {4}npm test /m);
   });
 
   it('has only commands that the command line takes', async () => {

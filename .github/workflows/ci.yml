@@ -1,0 +1,55 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  linux:
+    name: All tests on Linux
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    # The tests install Debian packages, and start Docker engines in their own network namespaces.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init --volume /tmp
+    steps:
+      - uses: actions/checkout@v4
+      - run: bash .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-output-linux
+          path: test-output
+
+  desktop:
+    name: Quick tests on ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    env:
+      # The tests can't start a Docker engine here. With CI=true that would be a failure; this way it is only reported.
+      CI: 'false'
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+          cache: npm
+      - run: npm test
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-output-${{ matrix.os }}
+          path: test-output
