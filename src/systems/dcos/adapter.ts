@@ -6,7 +6,7 @@ import { hostedBackups } from './hosted';
 import { planDcosBackup } from './plans';
 import { readStatus, countInventory } from './status';
 
-/** DC/OS Enterprise: its backup service, and Marathon beside it. */
+/** Creates the adapter for DC/OS Enterprise: its backup service and Marathon. */
 export function createDcosAdapter(
   cluster: ConnectedCluster,
   _env: unknown,

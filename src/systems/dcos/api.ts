@@ -15,21 +15,21 @@ import type { WireBackup } from './wire';
 const BACKUPS = '/system/v1/backup/v1';
 const BUSY = /currently busy|lock is already held/i;
 const MARATHON = '/service/marathon';
-/** After these the edition tells more than the failure does. */
+/** Errors that the open edition can cause. Naming the edition is then more useful than the error. */
 const MAYBE_OPEN = /^dcos\.(badLogin|denied|noService|notDcos|tokenExpired)$/;
 
-/** After these nothing was begun. */
+/** Errors that mean that nothing was started. */
 const REFUSALS =
   /^dcos\.(refused|busy|denied|badLogin|tokenExpired|openEdition|noService|limited|unknownBackup|badConnection)$|^http\.(unreachable|tls\w*|redirected|badCaFile)$/;
 
-/** What DC/OS says it is, without a login. */
+/** The version and edition of DC/OS. Reading them needs no login. */
 export interface DcosRelease {
   version?: string;
   /** `enterprise` or `open`. */
   variant?: string;
 }
 
-/** DC/OS over Admin Router: its backup service (`/system/v1/backup/v1`), its Marathon, its release. */
+/** Client for DC/OS through Admin Router: the backup service (`/system/v1/backup/v1`), Marathon and the version. */
 export class DcosApi {
   readonly where: string;
   readonly #api: JsonApi;
@@ -51,9 +51,9 @@ export class DcosApi {
   }
 
   /**
-   * The backups that the service lists.
+   * Lists the backups.
    *
-   * @param prefix of their ids; all when left out
+   * @param prefix of the IDs; default: all backups
    * @throws `dcos.*`, `http.*`
    */
   list(signal: AbortSignal, prefix?: string): Promise<WireBackup[]> {
@@ -62,12 +62,14 @@ export class DcosApi {
     return this.#ofService(signal, () => this.#api.get(question, backupsSchema));
   }
 
-  /** One of them; undefined where it is not listed. There is no call for one: a prefix may be that of several. */
+  /**
+   * Returns the backup, or undefined if it is not listed. The API can only filter by prefix, which may match several.
+   */
   async one(id: string, signal: AbortSignal): Promise<WireBackup | undefined> {
     return (await this.list(signal, id)).find((backup) => backup.id === id);
   }
 
-  /** Asks for a backup, once. @returns it, where the answer tells it @throws as `list` */
+  /** Requests a backup, without retrying. @returns the backup, if the response contains it @throws as `list` */
   create(label: string, signal: AbortSignal): Promise<WireBackup | undefined> {
     const path = `${BACKUPS}/create`;
     return this.#command({
@@ -79,13 +81,16 @@ export class DcosApi {
     });
   }
 
-  /** Asks for a restore, once. @returns the backup or the restore, where the answer tells either @throws as `list` */
+  /**
+   * Requests a restore, without retrying. @returns the backup or the restore, if the response contains one @throws as
+   * `list`
+   */
   restore(id: string, signal: AbortSignal): Promise<WireBackup | undefined> {
     const path = `${BACKUPS}/restore`;
     return this.#command({ method: 'POST', path, purpose: `restore ${id}`, body: { id }, signal });
   }
 
-  /** Asks for it to be deleted, once. @throws as `list` */
+  /** Requests the deletion of a backup, without retrying. @throws as `list` */
   async remove(id: string, signal: AbortSignal): Promise<void> {
     const path = `${BACKUPS}/delete`;
     await this.#command({ method: 'DELETE', path, purpose: `delete ${id}`, body: { id }, signal });
@@ -115,14 +120,14 @@ export class DcosApi {
     return this.#told(() => this.#api.get({ path: MARATHON + path, purpose, signal }, schema));
   }
 
-  /** Work of the backup service. @param what for messages: "the backup foo" */
+  /** Creates a task that follows work of the backup service. @param subject for messages: "the backup foo" */
   task(what: string, context: RunContext): PlatformTask {
     const { silence } = this.target;
     const platform: Platform = {
       name: 'DC/OS',
       where: this.where,
       next: 'list the backups to see its status',
-      // While Marathon, Admin Router or a master restarts.
+      // These errors occur while Marathon, Admin Router or a master restarts.
       passing: /^dcos\.(failed|limited|notDcos|noService)$/,
       isRefusal: (error) => hasCode(error, REFUSALS),
       search: { looks: 3, patient: true },
@@ -141,7 +146,7 @@ export class DcosApi {
     return this.#ofService(command.signal, () => this.#api.send(command, answerSchema));
   }
 
-  /** What the backup service fails in may be that the open edition has none. */
+  /** Calls the backup service, and reports if it fails because this is the open edition. */
   async #ofService<T>(signal: AbortSignal, ask: () => Promise<T>): Promise<T> {
     try {
       return await this.#told(ask);
@@ -157,12 +162,12 @@ export class DcosApi {
     }
   }
 
-  /** A token that can't be renewed says itself when it ran out. */
+  /** Sends a request, and throws a more specific error for a busy service or an expired token. */
   async #told<T>(ask: () => Promise<T>): Promise<T> {
     try {
       return await ask();
     } catch (error) {
-      // The service does one thing at a time, and says so with a status of 500.
+      // The service does one thing at a time, and reports that with status 500.
       if (hasCode(error, 'dcos.failed') && BUSY.test(messageOf(error))) {
         throw dcosErrors.busy({
           message: `${this.where} is busy with another backup or restore.`,
@@ -181,7 +186,7 @@ export class DcosApi {
   }
 }
 
-/** For an address; half a character of UTF-16 has no place there, and the rest of the id finds it. */
+/** Encodes an ID prefix for a URL. It is cut at a lone UTF-16 surrogate, which can't be encoded. */
 function encoded(prefix: string): string {
   return encodeURIComponent(prefix.replace(/\p{Surrogate}.*$/su, ''));
 }

@@ -11,7 +11,7 @@ import type { DcosConnection } from './definition';
 import { dcosErrors } from './errors';
 import type { DcosLogin, DcosTarget } from './login';
 
-/** One DC/OS as its entry has it; its API is opened when it is first asked. */
+/** The connection to one configured DC/OS cluster. The API client is created on first use. */
 export class DcosConnections {
   readonly connection: DcosConnection;
   #api: Promise<DcosApi> | undefined;
@@ -37,7 +37,7 @@ export class DcosConnections {
 }
 
 /**
- * Reads how a DC/OS is reached. Its certificate is always verified.
+ * Resolves the address and login of a cluster. Its certificate is always verified.
  *
  * @throws `dcos.badConnection`, `http.badCaFile`
  */
@@ -53,7 +53,7 @@ export async function resolveDcos(
   return { http, login, silence: timeouts.silence * 1000 };
 }
 
-/** @throws `dcos.badConnection` where it is not exactly one way to log in */
+/** @throws `dcos.badConnection` unless exactly one way to log in is configured */
 async function loginOf(
   { name, secrets }: ConnectedCluster,
   connection: DcosConnection,
@@ -112,7 +112,7 @@ async function loginOf(
   return { kind: 'serviceAccount', uid: serviceAccount, privateKey: pem };
 }
 
-/** PKCS #8 or the older PKCS #1, as the command line of DC/OS writes them. */
+/** Parses PKCS #8 or the older PKCS #1, as the DC/OS command line writes them. */
 function readKey(pem: string): KeyObject | undefined {
   try {
     return createPrivateKey(pem);

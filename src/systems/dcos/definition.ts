@@ -3,7 +3,7 @@ import { secretReferenceSchema } from '../../core/config/secrets';
 import type { FormatInfo, SetupQuestion, SystemDefinition } from '../../core/ports';
 import { MARATHON_ENDING, MARATHON_FORMAT } from './marathon/layout';
 
-/** What *Add Cluster* asks about DC/OS: where a master is, and who we are. */
+/** The questions of *Add Cluster* for DC/OS: the address of a master, and the login. */
 const dcosSetup: readonly SetupQuestion[] = [
   {
     kind: 'text',
@@ -84,10 +84,9 @@ const dcosSetup: readonly SetupQuestion[] = [
   },
 ];
 
-/** JSON that begins with our own name of an export: layout.ts. */
+/** Matches the start of a Marathon export (see layout.ts). */
 const HEAD = new RegExp(`^\\s*\\{\\s*"format":\\s*"${MARATHON_FORMAT}"`);
 
-/** An export of Marathon's groups. */
 const marathonFiles: FormatInfo = {
   id: 'marathon',
   ending: MARATHON_ENDING,
@@ -102,7 +101,7 @@ const marathonFiles: FormatInfo = {
 const seconds = z.number().positive().max(86_400);
 const text = z.string().min(1);
 
-/** How a DC/OS Enterprise is reached: its entry in cluster-backup.jsonc besides the common fields. */
+/** The fields of a DC/OS cluster in cluster-backup.jsonc, besides the common ones. */
 export const dcosConnectionSchema = z.object({
   address: z
     .url({ protocol: /^https?$/ })
@@ -145,7 +144,7 @@ export const dcosConnectionSchema = z.object({
 
 export type DcosConnection = z.infer<typeof dcosConnectionSchema>;
 
-/** DC/OS Enterprise, as far as it is known without talking to a cluster. */
+/** The definition of the cluster type DC/OS Enterprise. */
 export const dcos: SystemDefinition = {
   id: 'dcos',
   title: 'DC/OS Enterprise',
@@ -209,7 +208,7 @@ export const dcos: SystemDefinition = {
   load: async () => (await import('./adapter')).createDcosAdapter,
 };
 
-/** Of the service's description; stricter than the words beside it, which only forbid `..` at the beginning. */
+/** From the API specification. It is stricter than the text next to it, which only forbids `..` at the start. */
 const LABEL = /^[A-Za-z0-9_][A-Za-z0-9_][A-Za-z0-9_.-]*$/;
 const LOCAL = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/;
 const IN_CLEAR = 'The password and the token are sent unencrypted: use https://.';

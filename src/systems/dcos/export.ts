@@ -11,7 +11,7 @@ import { exportText, objectText } from './marathon/tree';
 import { marathonInfo } from './marathonFacts';
 import { releaseOf } from './status';
 
-/** What everybody should know who holds such a file. */
+/** Notes that are stored with every export. */
 const NOTES = [
   'A Marathon export, not a backup: DC/OS can’t be restored from it.',
   'It contains the groups that this login can see. Environment variables of apps may contain secrets.',
@@ -28,7 +28,7 @@ export async function exportGroups(
 ): Promise<BackupSource> {
   const api = await dcos.api();
   context.progress({ phase: 'Reading Marathon’s groups' });
-  // First: who may not see them is told what that takes.
+  // Read first, so that a user without the permission gets the error that names it.
   const groups = await readGroups(api, context);
   const [release, { version: marathonVersion }] = await Promise.all([
     releaseOf(api, context),
@@ -52,7 +52,10 @@ export async function exportGroups(
   };
 }
 
-/** One group, app or pod as an export would hold it now; undefined when it is not there. @throws `dcos.*`, `http.*` */
+/**
+ * Returns the current text of a group, app or pod as in an export, or undefined if it does not exist. @throws `dcos.*`,
+ * `http.*`
+ */
 export async function liveText(
   dcos: DcosConnections,
   id: string,
@@ -61,7 +64,7 @@ export async function liveText(
   return objectText(await readGroups(await dcos.api(), context), id);
 }
 
-/** Marathon's groups for the tree, the root with all below it. @throws `dcos.*`, `http.*` */
+/** Reads all of Marathon's groups for the tree view. @throws `dcos.*`, `http.*` */
 export async function readContents(
   dcos: DcosConnections,
   context: RunContext,
@@ -116,7 +119,7 @@ function podItem(pod: MarathonObject): ContentsItem {
   };
 }
 
-/** How it is, is not known. */
+/** Builds an item with the state "unknown". */
 function itemOf(kind: MarathonKind, { id }: MarathonObject): ContentsItem {
   const name = id === '/' ? '/' : (id.split('/').at(-1) ?? id);
   return { id: `${kind}/${id}`, kind, name, state: 'unknown', facts: [['Id', id]] };

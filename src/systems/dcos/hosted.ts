@@ -20,7 +20,7 @@ import { ListedBefore } from './listedBefore';
 import { chosen, doing, planHostedRemove, planHostedRestore } from './plans';
 import type { WireBackup } from './wire';
 
-/** Backups that the service of DC/OS Enterprise makes and keeps on the disk of a master. */
+/** The backups that the service of DC/OS Enterprise creates and stores on the disk of a master. */
 export function hostedBackups(dcos: DcosConnections): HostedBackups {
   const { connection, cluster, state } = dcos;
   const before = new ListedBefore(state, cluster.name, new URL(connection.address).origin);
@@ -49,7 +49,7 @@ export function hostedBackups(dcos: DcosConnections): HostedBackups {
 }
 
 /**
- * @param given the service needs a label: without one, it is made from the time
+ * @param requestedLabel the service needs a label; the default is made from the time
  * @throws `dcos.busy`, `dcos.backupFailed` with the service's own reason, `dcos.silent`, `dcos.vanished`
  */
 async function create(api: DcosApi, given: string | undefined, context: RunContext) {
@@ -162,7 +162,7 @@ function watching(api: DcosApi, id: string, signal: AbortSignal) {
   };
 }
 
-/** The service makes and restores one backup at a time. @throws `dcos.busy` */
+/** Lists the backups, and throws `dcos.busy` if one is being made or restored: the service does one thing at a time. */
 async function listIfIdle(api: DcosApi, signal: AbortSignal): Promise<WireBackup[]> {
   const list = await api.list(signal);
   const busy = atWork(list);
@@ -176,12 +176,12 @@ function reasonOf(backup: WireBackup): string {
 }
 
 /**
- * Tells from a backup's looks what became of a restore: by the newest of its `restores` where a new one comes, else by
- * its own status. The backup itself may stay STATUS_READY all the time.
+ * Derives the result of a restore from polls of its backup: from the newest entry of `restores` if a new one appears,
+ * otherwise from the backup's status. The backup may stay STATUS_READY all the time.
  */
 export class RestoreWatch {
   readonly #before: string;
-  /** Where the service gives it one. */
+  /** The ID of the restore, if the service returns one. */
   #id: string | undefined;
   #ownBegun = false;
   #newBegun = false;
@@ -190,12 +190,12 @@ export class RestoreWatch {
     this.#before = JSON.stringify(restoresOf(before)[0]);
   }
 
-  /** Whether anything shows that it was begun. */
+  /** Whether there is any sign that the restore has started. */
   get begun(): boolean {
     return this.#ownBegun || this.#newBegun;
   }
 
-  /** Takes what the service answered: the backup, or the restore itself. */
+  /** Records the response to the request: the backup, or the restore itself. */
   answered(answer: WireBackup, backupId: string): void {
     if (answer.id === backupId) {
       this.look(answer);
@@ -205,18 +205,18 @@ export class RestoreWatch {
     }
   }
 
-  /** This restore among those of the backup; the newest where the service gives it no id. */
+  /** Finds this restore among those of the backup. Without an ID, returns the newest one. */
   restoreIn(backup: WireBackup): HostedRestore | undefined {
     const { restores } = backup;
     const own = restores.filter(({ id }) => id !== '' && id === this.#id);
     return restoresOf({ ...backup, restores: own.length > 0 ? own : restores })[0];
   }
 
-  /** What became of it; undefined while that is open. */
+  /** Records a poll, and returns the result, or undefined if there is none yet. */
   look(backup: WireBackup): 'ready' | 'failed' | undefined {
     const newest = this.restoreIn(backup);
     const own = stateOf(backup.status);
-    // It was ready before, so it is this restore that it tells of.
+    // The backup was ready before, so another status belongs to this restore.
     if (own !== 'ready' && own !== 'unknown') this.#ownBegun = true;
     if (newest !== undefined && JSON.stringify(newest) !== this.#before) this.#newBegun = true;
     if (own === 'failed') return 'failed';

@@ -9,20 +9,20 @@ const STATES: Readonly<Record<string, HostedState>> = {
   STATUS_RESTORING: 'restoring',
 };
 const UUID = /-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
-/** Under what a reason may stand: the documentation has no word of it. */
+/** Names of fields that may contain the reason for a failure. The documentation names none. */
 const REASON = /err|message|reason|cause|detail|fail/i;
 
-/** What the service's own word for a status means. */
+/** Maps a status of the service to a state. */
 export function stateOf(status: string): HostedState {
   return STATES[status] ?? 'unknown';
 }
 
-/** The label that a backup was made with: its id less the UUID behind it. */
+/** Returns the label of a backup: its ID without the UUID at the end. */
 export function labelOf(id: string): string {
   return id.replace(UUID, '');
 }
 
-/** A backup as the service tells it, in the words of all systems. Nothing that it says is left out. */
+/** Converts a backup from the API to the common form, and keeps all its fields. */
 export function hostedBackup(backup: WireBackup): HostedBackup {
   const { id, version, timestamp, status, components, further } = backup;
   const state = stateOf(status);
@@ -51,13 +51,13 @@ export function hostedBackup(backup: WireBackup): HostedBackup {
   };
 }
 
-/** Newest first; those without a time last. */
+/** Sorts newest first, and entries without a time last. */
 export function newestFirst<T extends { timestamp: string }>(list: readonly T[]): T[] {
   const key = ({ timestamp }: T) => fullTime(timestamp) ?? '';
   return [...list].sort((a, b) => (key(a) < key(b) ? 1 : key(a) > key(b) ? -1 : 0));
 }
 
-/** Its restores, newest first. Without times the one told last counts as the newest. */
+/** Returns the restores of a backup, newest first. Without times, the last one listed counts as the newest. */
 export function restoresOf({ restores }: WireBackup): HostedRestore[] {
   return newestFirst([...restores].reverse()).map((restore) => {
     const state = restoreState(restore);
@@ -74,18 +74,18 @@ export function restoresOf({ restores }: WireBackup): HostedRestore[] {
   });
 }
 
-/** The service makes and restores one at a time: the one it is at, or undefined. */
+/** Finds the backup that is being made or restored. There is at most one. */
 export function atWork(list: readonly WireBackup[]): WireBackup | undefined {
   return list.find(isAtWork);
 }
 
-/** Whether the service is making or restoring it. */
+/** Whether the backup is being made or restored. */
 export function isAtWork(backup: WireBackup): boolean {
   const states = [stateOf(backup.status), ...restoresOf(backup).map(({ state }) => state)];
   return states.some((state) => state === 'inProgress' || state === 'restoring');
 }
 
-/** Why it failed, in the service's own words, under whatever name they stand. */
+/** Returns the service's reason for a failure, from any field that may contain it. */
 export function causeOf(
   of: Pick<WireBackup, 'components' | 'further'> | WireRestore,
 ): string | undefined {
@@ -99,13 +99,13 @@ export function causeOf(
   return [...own, ...said].join('; ') || undefined;
 }
 
-/** The components' words: "marathon STATUS_READY". */
+/** Formats the status of a backup and its components: "marathon STATUS_READY". */
 export function wordsOf({ status, components }: Pick<WireBackup, 'status' | 'components'>): string {
   const parts = components.map(({ name, status: word }) => `${name} ${word}`).join(', ');
   return [status, parts === '' ? '' : `(${parts})`].filter(Boolean).join(' ') || 'nothing';
 }
 
-/** The same, and how its newest restore is. */
+/** Like `backupStatusText`, with the status of the newest restore. */
 export function allWordsOf(backup: WireBackup): string {
   const restore = restoresOf(backup)[0]?.stateText;
   return wordsOf(backup) + (restore === undefined ? '' : `, restore ${restore}`);
@@ -152,11 +152,10 @@ const TIME =
   /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:\.(\d+))?\s*(Z|[+-]\d\d:?\d\d)?(?:\s+[A-Z]{3,4})?$/;
 
 /**
- * A time of the service in UTC, with all nine digits of its second: the text of a later one is greater. `Date` would
- * cut them to three.
+ * Converts a time to UTC with all nine decimal places, so that times sort as text. `Date` would keep only three.
  *
  * @param raw RFC 3339, or as Go prints it: `2019-03-18 23:06:41.836197172 +0000 UTC`
- * @returns ISO 8601; undefined where it is none, or Go's zero time, which means that there is none
+ * @returns ISO 8601; undefined for an invalid time, and for Go's zero time, which means "not set"
  */
 export function fullTime(raw: string): string | undefined {
   const [, date = '', time = '', fraction = '', offset = 'Z'] = TIME.exec(raw.trim()) ?? [];

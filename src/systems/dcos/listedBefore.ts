@@ -8,15 +8,15 @@ import type { RunContext } from '../../core/ports';
 import { labelOf } from './hostedBackup';
 import type { WireBackup } from './wire';
 
-/** Milliseconds after which nobody is reminded any more of one that is not listed. */
+/** How long to warn about a backup that is no longer listed. */
 const REMEMBERED = 24 * 60 * 60 * 1000;
 
-/** When each was listed last: milliseconds since 1970, by id. */
+/** When each backup was last listed, by ID, in milliseconds since 1970. */
 const seenSchema = z.record(z.string(), z.number());
 
 /**
- * What this user was listed before. A backup lies on the master that made it, so one that vanishes may mean that
- * another master has answered.
+ * Remembers the backups that were listed for this user. A backup is stored on the master that made it, so a missing one
+ * may mean that another master responded.
  */
 export class ListedBefore {
   readonly #file: string;
@@ -29,7 +29,10 @@ export class ListedBefore {
     this.#file = join(state, 'dcos', `${key.slice(0, 16)}.json`);
   }
 
-  /** Remembers a whole list, and says what is not in it any more. Never fails: it is a courtesy. */
+  /**
+   * Stores a complete list, and returns a warning for each backup that is missing from it. Never fails: the warnings
+   * are optional.
+   */
   async warnings(list: readonly WireBackup[], { clock, log }: RunContext): Promise<string[]> {
     const now = clock.now().getTime();
     const before = await this.#read();
@@ -50,7 +53,7 @@ export class ListedBefore {
     });
   }
 
-  /** It was deleted from here: nobody misses it. */
+  /** Forgets a backup that this program deleted, so that it causes no warning. */
   async forget(id: string): Promise<void> {
     const { [id]: _, ...rest } = await this.#read();
     await this.#write(rest).catch(() => undefined);
@@ -64,7 +67,7 @@ export class ListedBefore {
     }
   }
 
-  /** Whole or not at all: other windows read it. */
+  /** Writes atomically, because other windows read the file. */
   async #write(seen: Record<string, number>): Promise<void> {
     const half = `${this.#file}.${randomUUID()}`;
     await mkdir(join(this.#file, '..'), { recursive: true });

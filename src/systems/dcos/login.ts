@@ -9,21 +9,18 @@ import type { Token } from '../shared/tokens';
 import { dcosErrors } from './errors';
 import { errorWords } from './wire';
 
-/** Milliseconds before its end at which a token is renewed: one holds for 5 days by default. */
+/** How long before its expiry a token is renewed. A token is valid for 5 days by default. */
 const MARGIN = 60_000;
-/** Seconds for which a login token of a service account holds, as with the command line of DC/OS. */
+/** How long the login token of a service account is valid. The DC/OS command line uses the same time. */
 const LOGIN_TOKEN_HOLDS = 300;
 
 const loginSchema = z.looseObject({ token: z.string().min(1).max(65_536) });
 
-/**
- * The tokens for a DC/OS: got by logging in when they are first needed, and anew before they run out. One that the
- * entry has is used as it is.
- */
+/** Provides tokens: logs in on first use, and again before the token expires. A configured token is used as it is. */
 export function tokensFor(target: DcosTarget): TokenKeeper {
   const { login, http } = target;
   if (login.kind === 'token') {
-    // Whether it has run out, the cluster's clock decides.
+    // The cluster's clock decides whether the token has expired.
     return new TokenKeeper(() => Promise.resolve({ value: login.token }), 0);
   }
   const credentials = [JSON.stringify(http), JSON.stringify(login)];
@@ -69,7 +66,7 @@ function loginErrors(login: DcosLogin): ApiErrors {
 }
 
 /**
- * What a service account shows to log in: a JWT (RS256) with `uid` and `exp`, signed by its private key.
+ * Creates the login token of a service account: a JWT (RS256) with `uid` and `exp`, signed with its private key.
  *
  * @param pem private key, PKCS #8 or PKCS #1
  * @param now milliseconds since 1970
@@ -82,20 +79,20 @@ export function loginToken(uid: string, pem: string, now: number): string {
   return `${signed}.${sign('sha256', Buffer.from(signed), pem).toString('base64url')}`;
 }
 
-/** When a token expires, in milliseconds since 1970; undefined if it does not say. */
+/** Returns when a token expires, in milliseconds since 1970, or undefined if it has no expiry. */
 export function expiryOf(token: string): number | undefined {
   const claims = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString();
   const parsed = parseJson(claims, z.object({ exp: z.number() }));
   return parsed && parsed.exp * 1000;
 }
 
-/** Who we are. Holds secrets: never logged. */
+/** The credentials. Contains secrets: never log it. */
 export type DcosLogin =
   | { kind: 'password'; uid: string; password: string }
   | { kind: 'serviceAccount'; uid: string; privateKey: string }
   | { kind: 'token'; token: string };
 
-/** How a DC/OS is reached, and as whom. Holds secrets: never logged. */
+/** The address and credentials of a cluster. Contains secrets: never log it. */
 export interface DcosTarget {
   http: HttpSettings;
   login: DcosLogin;

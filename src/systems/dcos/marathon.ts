@@ -9,12 +9,12 @@ import { dcosErrors } from './errors';
 import * as z from 'zod';
 
 export const GROUPS = '/v2/groups?embed=group.groups&embed=group.apps&embed=group.pods';
-/** Besides, how many tasks run: for people, never in an export. */
+/** Adds the task counts. They are only displayed, never exported. */
 const WITH_COUNTS = `${GROUPS}&embed=group.apps.counts`;
 
 /**
- * What Marathon adds to what a person wrote (its groups.raml and AppsResource): read-only, and refused or senseless
- * when it comes back.
+ * The read-only fields that Marathon adds to a definition (its groups.raml and AppsResource). They are rejected or
+ * meaningless when sent back.
  */
 const ADDED: readonly string[] = [
   'version',
@@ -30,7 +30,7 @@ const ADDED: readonly string[] = [
   'readinessCheckResults',
 ];
 
-/** The groups as a person wrote them, without what Marathon adds. @throws `dcos.*`, `http.*` */
+/** Reads the groups without the fields that Marathon adds. @throws `dcos.*`, `http.*` */
 export async function readGroups(api: DcosApi, { signal }: RunContext): Promise<MarathonTree> {
   return writtenGroup(await ask(api, GROUPS, signal));
 }
@@ -60,7 +60,7 @@ async function ask(api: DcosApi, path: string, signal: AbortSignal): Promise<Mar
 function writtenGroup({ apps, pods, groups, ...fields }: MarathonTree): MarathonTree {
   return {
     ...written(fields),
-    // Always there: one that was left out and one that is empty are the same.
+    // Always set, so that a missing list equals an empty one.
     apps: (apps ?? []).map(written),
     pods: (pods ?? []).map(written),
     groups: (groups ?? []).map(writtenGroup),

@@ -36,7 +36,7 @@ const groupSchema: z.ZodType<GroupNode> = z.looseObject({
   },
 });
 
-/** What lies too deep to be gone through is refused before. */
+/** Rejects excessive nesting before the recursive schema runs. */
 const rootSchema = z
   .unknown()
   .refine((value) => !isTooDeep(value), 'nested too deep')
@@ -53,7 +53,7 @@ export function marathonInfo(api: DcosApi, { signal }: RunContext): Promise<Mara
   return api.marathon('/v2/info', 'report the status of Marathon', infoSchema, signal);
 }
 
-/** What Marathon deploys right now. If that can't be read, the log says so. */
+/** Lists the deployments in progress. On failure, logs a warning and returns undefined. */
 export function deployments(api: DcosApi, { signal, log }: RunContext) {
   const purpose = 'list Marathon’s deployments';
   return api.marathon('/v2/deployments', purpose, deploymentsSchema, signal).catch(
@@ -64,14 +64,14 @@ export function deployments(api: DcosApi, { signal, log }: RunContext) {
   );
 }
 
-/** How many apps, pods and groups besides the root there are. @throws `dcos.*`, `http.*` */
+/** Counts the apps, pods and groups, without the root. @throws `dcos.*`, `http.*` */
 export async function countGroups(
   api: DcosApi,
   { signal }: RunContext,
 ): Promise<{ apps: number; pods: number; groups: number }> {
   const root = await api.marathon(GROUPS, 'list Marathon’s groups', rootSchema, signal);
   const counts = { apps: 0, pods: 0, groups: -1 };
-  // A list of its own instead of calls in calls: groups may lie deep.
+  // A stack instead of recursion, because groups may be nested deeply.
   const left = [root];
   for (let group = left.pop(); group !== undefined; group = left.pop()) {
     counts.apps += group.apps?.length ?? 0;

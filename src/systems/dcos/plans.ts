@@ -18,7 +18,7 @@ import { deployments } from './marathonFacts';
 import { releaseOf } from './status';
 import type { WireBackup } from './wire';
 
-/** What both a backup and a restore do to Marathon. */
+/** Applies to both backups and restores. */
 const MARATHON_RESTARTS = warning(
   'dcos.marathonRestarts',
   'Marathon restarts',
@@ -31,19 +31,19 @@ const COVERS = info(
   'That is its apps, pods and groups, but not the data of tasks, Mesos, users, secrets, or other services, such as a Marathon on Marathon.',
 );
 
-/** What the service is at; it makes and restores one at a time. */
+/** Returns a blocker if the service is busy: it makes or restores one backup at a time. */
 function busyLines(list: readonly WireBackup[], but?: string): PlanLine[] {
   const busy = list.find((backup) => backup.id !== but && isAtWork(backup));
   const detail = 'It does only one thing at a time. Wait until it has finished.';
   return applying(busy && blocker('dcos.busy', `The service is ${doing(busy)} ${busy.id}`, detail));
 }
 
-/** What the service does with one that it is at. */
+/** Describes what the service is doing with a busy backup. */
 export function doing({ status }: WireBackup): string {
   return stateOf(status) === 'inProgress' ? 'making the backup' : 'restoring the backup';
 }
 
-/** Deployments that the restart of Marathon comes in the middle of, where they can be seen. */
+/** Warns about deployments that the restart of Marathon would interrupt, if they can be read. */
 async function deploymentLines(api: DcosApi, context: RunContext): Promise<PlanLine[]> {
   const running = await deployments(api, context);
   if (running === undefined || running.length === 0) return [];
@@ -51,7 +51,7 @@ async function deploymentLines(api: DcosApi, context: RunContext): Promise<PlanL
   return [
     warning(
       'dcos.deploying',
-      // The same title whatever is deployed: a plan holds while deployments come and go.
+      // The title is constant, so that the plan stays valid while deployments start and end.
       'Marathon is in the middle of a deployment',
       `${counted(running.length, 'deployment')}${shown === '' ? '' : `: ${shown}`}. They continue after the restart.`,
     ),
@@ -59,9 +59,9 @@ async function deploymentLines(api: DcosApi, context: RunContext): Promise<PlanL
 }
 
 /**
- * What a backup would do, asked of DC/OS and changing nothing.
+ * Plans a backup. Changes nothing.
  *
- * @throws `dcos.*`, `http.*` where it can't be asked
+ * @throws `dcos.*`, `http.*` if DC/OS can't be queried
  */
 export async function planDcosBackup(
   dcos: DcosConnections,
@@ -95,7 +95,7 @@ const EXPORT: PlanLine[] = [
 ];
 
 /**
- * What a restore would do, asked of DC/OS and changing nothing.
+ * Plans a restore. Changes nothing.
  *
  * @throws `dcos.unknownBackup`, `dcos.*`, `http.*`
  */
@@ -136,7 +136,7 @@ export function chosen(api: DcosApi, list: readonly WireBackup[], id: string): W
   throw dcosErrors.unknownBackup({ message: `${api.where} lists no backup ${id}.` });
 }
 
-/** The documentation has no rule; releases of another number are not said to understand each other's. */
+/** Warns if another release made the backup. The documentation does not say whether releases are compatible. */
 export function versionLines(backup: string, cluster: string | undefined): PlanLine[] {
   if (backup === '' || cluster === undefined || isSameRelease(backup, cluster)) return [];
   return [
@@ -148,7 +148,7 @@ export function versionLines(backup: string, cluster: string | undefined): PlanL
   ];
 }
 
-/** A backup may tell less digits than the cluster: 1.10 and 1.10.4 are one release. */
+/** A backup may have a shorter version than the cluster: 1.10 and 1.10.4 are the same release. */
 function isSameRelease(one: string, other: string): boolean {
   const [a, b] = [one.split('.'), other.split('.')];
   const length = Math.min(a.length, b.length);
@@ -166,7 +166,7 @@ function killedLine({ created }: HostedBackup): PlanLine {
   );
 }
 
-/** What has to be known before a backup is deleted. @throws `dcos.unknownBackup`, `dcos.*`, `http.*` */
+/** Plans the deletion of a backup. @throws `dcos.unknownBackup`, `dcos.*`, `http.*` */
 export async function planHostedRemove(
   api: DcosApi,
   id: string,

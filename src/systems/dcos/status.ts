@@ -7,13 +7,13 @@ import type { DcosConnections } from './connections';
 import { countGroups, marathonInfo } from './marathonFacts';
 import type { MarathonInfo } from './marathonFacts';
 
-/** Who may not look at Marathon is no failure; who is not logged in at all is one. */
+/** A missing permission for Marathon is not a failure. A failed login is one. */
 const UNREADABLE = 'dcos.denied';
-/** What says that Marathon does not answer, while DC/OS itself does. */
+/** Errors that mean that DC/OS responds, but Marathon does not. */
 const AWAY = /^(dcos\.(failed|notDcos|noService|limited)|http\.(timeout|reset|cut|stalled))$/;
 
 /**
- * Asks DC/OS which release it is, and Marathon how it is.
+ * Reads the version of DC/OS and the status of Marathon.
  *
  * @throws `dcos.badConnection`, `dcos.badLogin`, `dcos.tokenExpired`, `http.*`
  */
@@ -39,12 +39,12 @@ export async function readStatus(
   };
 }
 
-/** What it says it is; nothing where it does not say so in a way that is known. */
+/** Reads the version and edition. The result is empty if the response is not understood. */
 export async function releaseOf(api: DcosApi, { signal, log }: RunContext): Promise<DcosRelease> {
   try {
     return await api.release(signal);
   } catch (error) {
-    // Who is not reached has no release, and nothing else.
+    // If DC/OS is unreachable, everything else fails too.
     if (!isClusterBackupError(error) || !error.code.startsWith('dcos.')) throw error;
     log.warn(`The version is not known: ${error.message}`);
     return {};
@@ -67,7 +67,7 @@ async function marathonOf(
   }
 }
 
-/** What Marathon holds; nothing where it may not be read. @throws `http.*` */
+/** Counts Marathon's objects. The result is empty if they can't be read. @throws `http.*` */
 export async function countInventory(
   dcos: DcosConnections,
   context: RunContext,

@@ -3,12 +3,13 @@ import { parseJson } from '../shared/jsonApi';
 import { isTooDeep } from './marathon/tree';
 
 /*
- * Answers of DC/OS: pages/mesosphere/dcos/2.1/api/backup-restore.yaml of mesosphere/dcos-docs-site, the same from 1.10
- * to 2.2, and what the vendor's own test of 1.10 expects (packages/dcos-integration-test/extra/test_dcos_backup.py of
- * ssylvester87/dcos). They differ, and the service's code was never public: both are taken, and what is open as it comes.
+ * Responses of DC/OS. Sources: pages/mesosphere/dcos/2.1/api/backup-restore.yaml of mesosphere/dcos-docs-site (the same
+ * from 1.10 to 2.2), and the vendor's test of 1.10 (packages/dcos-integration-test/extra/test_dcos_backup.py of
+ * ssylvester87/dcos). They differ, and the service's code was never public, so both forms are accepted and unknown
+ * fields are kept.
  */
 
-/** What is said of it besides its status: name and value as they come. */
+/** All other fields of a response, unchanged. */
 export type Further = [name: string, value: string][];
 
 /** A component of a backup or of a restore. */
@@ -22,13 +23,13 @@ export interface WireComponent {
 export interface WireRestore {
   id: string;
   timestamp: string;
-  /** Empty where only the components have one. */
+  /** Empty if only the components have a status. */
   status: string;
   components: WireComponent[];
   further: Further;
 }
 
-/** A backup, called BackupMetadata there. */
+/** A backup. The API calls it BackupMetadata. */
 export interface WireBackup {
   id: string;
   version: string;
@@ -36,7 +37,7 @@ export interface WireBackup {
   timestamp: string;
   status: string;
   components: WireComponent[];
-  /** In their own order; empty where nothing is said of any. */
+  /** In the order of the response; empty if it has none. */
   restores: WireRestore[];
   further: Further;
 }
@@ -47,7 +48,7 @@ const MAX_TEXT = 4096;
 
 const fieldsSchema = z.record(z.string(), z.unknown());
 
-/** A backup as the service tells it. Only its id has to be there. */
+/** A backup in a response. Only the ID is required. */
 export const backupSchema = z
   .looseObject({ id: z.string().min(1).max(256) })
   .transform(({ id, ...rest }): WireBackup => {
@@ -63,7 +64,7 @@ export const backupSchema = z
     };
   });
 
-/** What the test expects stands in `backup_info`, which is left out where there is nothing. */
+/** Unwraps `backup_info`, which the vendor's test expects. The field is missing if there are no backups. */
 function unwrapped(value: unknown): unknown {
   const fields = fieldsSchema.safeParse(value);
   if (!fields.success || Array.isArray(value)) return value;
@@ -71,18 +72,18 @@ function unwrapped(value: unknown): unknown {
   return info ?? (Object.keys(fields.data).length === 0 ? null : value);
 }
 
-/** Go gives an empty list as null. */
+/** Go encodes an empty list as null. */
 export const backupsSchema = z.preprocess(
   unwrapped,
   z
     .array(backupSchema)
     .max(100_000)
     .nullable()
-    // One that is told twice is one: whatever shows them knows each by its id.
+    // Removes duplicates, because views identify backups by ID.
     .transform((list) => [...new Map((list ?? []).map((backup) => [backup.id, backup])).values()]),
 );
 
-/** What a command answers: a backup, or a restore with an id of its own; it is followed by the list anyway. */
+/** The response to a command: a backup, or a restore with its own ID. Optional, because the list is polled anyway. */
 export const answerSchema = z.preprocess(unwrapped, backupSchema.optional().catch(undefined));
 
 /** `GET /dcos-metadata/dcos-version.json` */
@@ -102,7 +103,7 @@ function componentsOf(value: unknown): WireComponent[] {
   });
 }
 
-/** One, or a list of them, or several by some key. */
+/** Accepts one restore, a list, or a map of restores. */
 function restoresOf(value: unknown): WireRestore[] {
   if (Array.isArray(value)) return value.flatMap((one) => restoreOf(one) ?? []);
   const one = restoreOf(value);
@@ -153,8 +154,8 @@ const errorSchema = z.looseObject({
 });
 
 /**
- * The words of a failure: `{"errors":["…"]}` of the backup service, `{"title","description"}` of the login,
- * `{"message"}` of Marathon; undefined where it is none of these.
+ * Extracts the message of an error response: `{"errors":["…"]}` of the backup service, `{"title","description"}` of the
+ * login, or `{"message"}` of Marathon. Returns undefined for anything else.
  */
 export function errorWords(text: string): string | undefined {
   const { errors = [], title, description, message } = parseJson(text, errorSchema) ?? {};

@@ -18,7 +18,10 @@ import { readUcpRecovery, takeUcpRecoveryStep } from './recovery';
 import { planUcpRestore, sendRestore } from './restore';
 import { versionOf } from './versions';
 
-/** Docker UCP and Mirantis MKE: the product's own container, run through the Engine API, and its HTTP API. */
+/**
+ * Creates the adapter for Docker UCP and Mirantis MKE. It runs UCP's container through the Engine API, and uses UCP's
+ * HTTP API.
+ */
 export function createUcpAdapter(
   cluster: ConnectedCluster,
   env: Environment,
@@ -44,7 +47,7 @@ export function createUcpAdapter(
 }
 
 /**
- * Asks the managers how they are.
+ * Reads the status of the managers.
  *
  * @throws `docker.*` when the main engine can't be reached
  */
@@ -88,13 +91,13 @@ async function readStatus(
   };
 }
 
-/** Counts volumes, in the words of the archive's checker: those that a backup would take. */
+/** Counts the volumes that a backup would contain, under the same key as the archive's checker. */
 async function countInventory(
   connections: UcpConnections,
   context: RunContext,
 ): Promise<Inventory> {
   const found = await readManagers(connections, context);
-  // Later ones write dumps of what the volumes hold: there is nothing to compare.
+  // Later versions write dumps instead of whole volumes, so there is nothing to compare.
   if (!takesAll(found.version)) return { counts: {} };
   const { engine } = candidates(found)[0] ?? { engine: found.reached.main };
   const filters = JSON.stringify({ name: ['ucp-'] });

@@ -15,7 +15,7 @@ import {
 } from './apiWire';
 import type { UcpConnections } from './connections';
 
-/** Backups over the HTTP API stay on a manager. */
+/** Errors of backups over the HTTP API, which are stored on a manager. */
 export const ucpApiErrors = errorTable('ucp', {
   /**
    * The configuration for the HTTP API is incomplete: no address, a user without a password, or neither a user nor
@@ -89,16 +89,16 @@ export const ucpApiErrors = errorTable('ucp', {
   },
 });
 
-/** How the HTTP API is reached. Holds a password: never logged. */
+/** The address and credentials of the HTTP API. Contains a password: never log it. */
 interface ApiTarget {
   http: HttpSettings;
-  /** Without one the client certificate says who we are. */
+  /** Undefined if the client certificate authenticates. */
   login: { user: string; password: string } | undefined;
 }
 
 /**
- * Reads how the product's HTTP API is reached: `apiAddress`, else the client bundle's own; a login, else the bundle's
- * certificate. Its certificate is always verified.
+ * Resolves the connection to the HTTP API. The address is `apiAddress`, or that of the client bundle. The credentials
+ * are a login, or the bundle's certificate. The server's certificate is always verified.
  *
  * @throws `ucp.apiConnection`, `docker.badBundle`, `docker.badConnection`
  */
@@ -136,14 +136,14 @@ export async function resolveApi({ cluster, connection }: UcpConnections): Promi
   };
 }
 
-/** The controller answers both on one port. */
+/** The controller serves the Docker API and its HTTP API on the same port. */
 function httpsOf(host: string): string | undefined {
   const [, rest] = /^(?:tcp|https):\/\/(.+)$/.exec(host) ?? [];
   const address = `https://${rest ?? ''}`;
   return rest !== undefined && URL.canParse(address) ? address : undefined;
 }
 
-/** What it answers, as errors of ours. */
+/** Maps failed responses to our errors. */
 const ERRORS = {
   denied: ucpApiErrors.apiDenied,
   unknown: ucpApiErrors.apiTooOld,
@@ -154,8 +154,8 @@ const ERRORS = {
 };
 
 /**
- * The HTTP API of UCP from 3.2 on, and of MKE (docker/docs ee/admin/backup/back-up-ucp.md). A token is held in memory
- * only, and got anew once where it runs out in the middle; it does not say when.
+ * Client for the HTTP API of UCP 3.2 and later, and of MKE (docker/docs ee/admin/backup/back-up-ucp.md). The token is
+ * kept in memory only. It has no known expiry, so it is renewed once when it is rejected.
  */
 export class UcpApi {
   readonly where: string;
@@ -178,13 +178,13 @@ export class UcpApi {
     });
   }
 
-  /** All backups it knows of. @throws `ucp.api*`, `ucp.notUcp`, `http.*` */
+  /** Lists all backups. @throws `ucp.api*`, `ucp.notUcp`, `http.*` */
   list(signal: AbortSignal): Promise<ApiBackup[]> {
     const question = { path: '/api/ucp/backups', purpose: 'list its backups', signal };
     return this.#api.get(question, apiBackupsSchema);
   }
 
-  /** One of them; undefined where it is not known. @throws `ucp.api*`, `ucp.notUcp`, `http.*` */
+  /** Returns the backup, or undefined if it does not exist. @throws `ucp.api*`, `ucp.notUcp`, `http.*` */
   one(id: string, signal: AbortSignal): Promise<ApiBackup | undefined> {
     const path = `/api/ucp/backup/${encodeURIComponent(id)}`;
     const purpose = `show the status of backup ${id}`;
@@ -192,10 +192,10 @@ export class UcpApi {
   }
 
   /**
-   * Asks for a backup, once: only a refusal for haste (429) is repeated.
+   * Requests a backup. Retries only after a rate limit (429).
    *
-   * @returns its id, where the answer says so
-   * @throws `ucp.apiRefused` with the words of the product, `ucp.api*`, `http.*`
+   * @returns the backup's ID, if the response contains it
+   * @throws `ucp.apiRefused` with UCP's message, `ucp.api*`, `http.*`
    */
   create(request: ApiBackupRequest, signal: AbortSignal): Promise<string | undefined> {
     const { passphrase } = request;
@@ -212,7 +212,7 @@ export class UcpApi {
     );
   }
 
-  /** The product's version; undefined where the answer is only about an engine. @throws as `list` */
+  /** Returns the version of UCP, or undefined if the response only describes an engine. @throws as `list` */
   async version(signal: AbortSignal): Promise<string | undefined> {
     const question = { path: '/version', purpose: 'report its version', signal };
     const answer = await this.#api.get(question, versionSchema);

@@ -2,14 +2,15 @@ import * as z from 'zod';
 import { parseJson } from '../shared/jsonApi';
 
 /*
- * Answers of the product's HTTP API, from 3.2 on: docker/docs ee/admin/backup/back-up-ucp.md, ee/ucp/user-access/cli.md.
- * Names are mixed there (`backupState`, `created_at`), so how they are written does not count here.
+ * Responses of the HTTP API of UCP 3.2 and later: docker/docs ee/admin/backup/back-up-ucp.md,
+ * ee/ucp/user-access/cli.md. The API mixes naming styles (`backupState`, `created_at`), so case and underscores are
+ * ignored.
  */
 
-/** What the product says of a backup it made. */
+/** A backup as the API reports it. */
 export interface ApiBackup {
   id: string;
-  /** Empty where it does not say. */
+  /** Empty if it is not reported. */
   fileName: string;
   logFileName: string;
   /** Folder, or the file itself. */
@@ -31,7 +32,7 @@ const text = z
   .max(MAX_TEXT)
   .nullish()
   .transform((value) => value ?? '');
-/** Go's zero time, year 1, means that there is none. */
+/** Go's zero time (year 1) means "not set". */
 const time = text.transform((value) => {
   const at = Date.parse(value);
   return Number.isNaN(at) || new Date(at).getUTCFullYear() <= 1
@@ -76,7 +77,7 @@ export const apiBackupSchema = z
     completed: wire.completedat,
   }));
 
-/** Go gives an empty list as null. */
+/** Go encodes an empty list as null. */
 export const apiBackupsSchema = z
   .array(apiBackupSchema)
   .max(100_000)
@@ -85,7 +86,7 @@ export const apiBackupsSchema = z
 
 export const loginSchema = z.looseObject({ auth_token: z.string().min(1).max(MAX_TEXT) });
 
-/** The documentation only says that an id comes back; undefined where it is not where it was seen. */
+/** The ID of a new backup. The documentation does not specify its form, so an unknown form gives undefined. */
 export const createdSchema = z
   .union([
     z.string().transform((id) => ({ backupid: id })),
@@ -93,7 +94,7 @@ export const createdSchema = z
   ])
   .transform(({ backupid }) => (backupid === '' ? undefined : (backupid ?? undefined)));
 
-/** `GET /version`, in Docker's form: the product is the version itself, or one of the components. */
+/** `GET /version`, in Docker's form. UCP's version is either `Version` or that of a component. */
 export const versionSchema = z.looseObject({
   Version: z.string().nullish(),
   Components: z
@@ -101,7 +102,7 @@ export const versionSchema = z.looseObject({
     .nullish(),
 });
 
-/** What is sent to make one. */
+/** The request body that creates a backup. */
 export interface ApiBackupRequest {
   fileName: string;
   hostPath: string;
@@ -110,7 +111,10 @@ export interface ApiBackupRequest {
   noPassphrase?: boolean;
 }
 
-/** The words of an error's JSON: `{"message"}` or `{"errors": [{"message"}]}`; undefined where it is none of these. */
+/**
+ * Extracts the message of an error response: `{"message"}` or `{"errors": [{"message"}]}`. Returns undefined for
+ * anything else.
+ */
 export function errorWords(body: string): string | undefined {
   const { message, error, errors } = parseJson(body, errorSchema) ?? {};
   const said = errors?.map((one) => [one.message, one.detail].filter(isText).join(': '));

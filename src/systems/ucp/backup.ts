@@ -15,14 +15,14 @@ import { busyText, productContainer, runOf } from './productContainer';
 import { runProduct } from './productRun';
 import { backupArguments, checkPassphrase, versionOf, type UcpVersion } from './versions';
 
-/** A backup that is about to be taken. */
+/** The manager and the version for a planned backup. */
 interface Intended {
   on: Candidate;
   found: UcpManagers;
   version: UcpVersion;
 }
 
-/** What stands in its way right now, on the manager that takes it and on the others. */
+/** Returns plan lines for what blocks a backup right now, on the chosen manager and on the others. */
 export async function hindranceLines(
   connections: UcpConnections,
   { on, found, version }: Intended,
@@ -60,8 +60,8 @@ export async function hindranceLines(
 }
 
 /**
- * Refuses while a command of the product runs on another manager: the container's name keeps two apart on one engine
- * only, and up to 3.1 each would stop UCP on its own manager.
+ * Throws if a UCP command runs on another manager. The container's name only prevents two runs on the same engine, and
+ * up to 3.1 each run would stop UCP on its own manager.
  *
  * @throws `ucp.busy`
  */
@@ -85,7 +85,7 @@ async function runsElsewhere(
     others.map(async ({ name, engine }) => {
       const container = await productContainer(engine, signal).catch((error: unknown) => {
         if (isCancellation(error)) throw error;
-        // The product looks for itself as well.
+        // UCP checks this too.
         return undefined;
       });
       return container?.State.Running === true ? [{ name, container }] : [];
@@ -110,8 +110,8 @@ async function hasImage(
 }
 
 /**
- * Runs the product's own `backup` on a manager. The stream ends only after the product has ended well; whatever happens,
- * its container goes away and UCP runs again.
+ * Runs UCP's `backup` command on a manager. The stream ends only after the command has succeeded. In every case, its
+ * container is removed and UCP runs again.
  *
  * @throws `core.unsupported`, `ucp.*`, `docker.*`
  */
@@ -156,7 +156,7 @@ export async function startBackup(
 }
 
 /**
- * The passphrase that the product itself encrypts with; undefined where we do.
+ * Returns the passphrase if UCP encrypts the backup, or undefined if Cluster Backup does.
  *
  * @throws `ucp.needsPassphrase`
  */
@@ -187,7 +187,7 @@ function notesOf(version: UcpVersion, { name, leader, controller }: Candidate): 
   ];
 }
 
-/** What a later restore has to compare. */
+/** Returns the facts that a later restore compares. */
 function originOf(
   version: UcpVersion,
   { name, node, engine }: Candidate,
@@ -202,7 +202,7 @@ function originOf(
   };
 }
 
-/** What is unusual about a backup that is sound: other volumes than its version's, or few files. */
+/** Returns notes on what is unusual about a valid backup: other volumes than its version has, or few files. */
 export function remarksOn(
   version: Pick<UcpVersion, 'rule' | 'title'>,
   { facts, stats }: Pick<SnapshotReport, 'facts' | 'stats'>,

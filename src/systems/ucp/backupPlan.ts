@@ -16,7 +16,7 @@ import {
 import { checkPassphrase, versionOf, type UcpVersion } from './versions';
 
 /**
- * What a backup would do, before it starts: asks, and changes nothing.
+ * Plans a backup. Changes nothing.
  *
  * @throws `ucp.unknownManager`, `ucp.noManager`, `ucp.notInstalled`, `ucp.otherProduct`, `docker.*`
  */
@@ -30,7 +30,7 @@ export async function planUcpBackup(
   const version = versionOf(on.controller.version ?? '', connections.connection.image);
   const common = [...versionLines(version, found), notIncluded(version)];
   if (request.mode !== 'container') {
-    // Who answers writes it: there is nobody to be chosen.
+    // The manager that responds writes the backup, so there is nothing to choose.
     return { items: [...hostedLines(connections, request, version), ...common] };
   }
   return {

@@ -5,13 +5,12 @@ import { ucpErrors } from './errors';
 import { managersHealth, reachManagers, type ManagersHealth } from './healthyManagers';
 import { pingWords } from './ping';
 
-/** Milliseconds between two looks. */
 const PAUSE = 2000;
 
 /**
- * Waits after a restore until every manager that has the product on it is healthy.
+ * Waits after a restore until every manager with UCP is healthy.
  *
- * @throws `ucp.notHealthy` when they are not within `timeouts.healthy`
+ * @throws `ucp.notHealthy` if that takes longer than `timeouts.healthy`
  */
 export async function checkRestored(
   ucp: UcpConnections,
@@ -30,9 +29,9 @@ export async function checkRestored(
 }
 
 /**
- * Asks the managers until all that are expected are healthy.
+ * Polls the managers until all expected ones are healthy.
  *
- * @param facts `SnapshotReport.facts` of what was restored, where that is known
+ * @param facts `SnapshotReport.facts` of the restored backup, if known
  */
 export async function untilHealthy(
   ucp: UcpConnections,
@@ -42,7 +41,7 @@ export async function untilHealthy(
   const { timeouts } = ucp.connection;
   const end = performance.now() + timeouts.healthy * 1000;
   for (;;) {
-    // Asked anew each time: a restore may have made the swarm, and engines answer with errors meanwhile.
+    // Connect again each time: a restore may have created the swarm, and engines return errors meanwhile.
     const health = await look();
     if ('expected' in health) {
       const { expected } = health;

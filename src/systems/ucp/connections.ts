@@ -3,7 +3,7 @@ import type { ConnectedCluster } from '../../core/ports';
 import { ClusterEngines, type Environment } from '../shared/docker/cluster/engines';
 import { ucpConnectionSchema, type UcpConnection } from './definition';
 
-/** The engines of the managers of one cluster, and what its entry says besides. */
+/** The connections to the managers' engines of one cluster, and its configuration. */
 export class UcpConnections {
   readonly connection: UcpConnection;
   /** UCP runs on a swarm: its managers are the swarm's. */
@@ -19,7 +19,7 @@ export class UcpConnections {
     this.engines = new ClusterEngines(cluster, env, state);
   }
 
-  /** Folder of the journals of runs of the product's container. */
+  /** The folder with the journals of UCP command runs. */
   get journals(): string {
     return join(this.state, 'ucp', basename(this.engines.journals));
   }

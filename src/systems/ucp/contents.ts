@@ -5,7 +5,7 @@ import type { UcpConnections } from './connections';
 import { candidates, hindrance, readManagers } from './managers';
 import type { UcpManager } from './managers';
 
-/** The managers, for the tree: each can be asked to take the backup. */
+/** Reads the managers for the tree view. The user can choose one for the backup. */
 export async function readContents(
   connections: UcpConnections,
   context: RunContext,

@@ -22,7 +22,10 @@ import { TarReader } from '../shared/tar/tarReader';
 import { UCP_ENDING, UCP_FOLDER, volumeOf } from './archive/layout';
 import { vendorRepository, versionParts } from './productImages';
 
-/** Restores a backup with the image of UCP or MKE. It runs on the manager itself, so its address is that of the machine. */
+/**
+ * Returns the steps for a manual restore with the image of UCP or MKE. They run on the manager itself, so they use the
+ * local socket.
+ */
 function ucpByHand({ plain, version = 'VERSION' }: HandRestore): HandStep[] {
   const parts = versionParts(version);
   const image = `${parts === undefined ? 'mirantis/ucp' : vendorRepository(parts)}:${version}`;
@@ -39,12 +42,12 @@ function ucpByHand({ plain, version = 'VERSION' }: HandRestore): HandStep[] {
 /** DTR 2.x and MSR 2.x, as their documentation and users list it: `dtr-backup-v2.9.4-online/rethink/…`. */
 const DTR_FOLDER = /^dtr-backup-v\d/;
 
-/** The backup of Docker UCP and Mirantis MKE: layout.ts. */
+/** The backup format of Docker UCP and Mirantis MKE (see layout.ts). */
 const ucpFiles: FormatInfo = {
   id: 'ucp',
   ending: UCP_ENDING,
   packing: 'tar',
-  // The product's own files have no name that tells: any tar may be one.
+  // UCP's own files have no specific name, so any tar may be a backup.
   editors: ['clusterBackup.ucpArchive', 'clusterBackup.ucpTar'],
   identify(head) {
     const folder = isTar(head) ? firstFolder(head) : '';
@@ -55,7 +58,7 @@ const ucpFiles: FormatInfo = {
   load: async () => (await import('./archive/checker')).ucpFormat,
 };
 
-/** The first entry of a tar, or the first below `./`: one of the product's volumes. */
+/** Returns the first entry of a tar, or the first one below `./`. In a UCP backup, it is a volume. */
 function firstFolder(head: Buffer): string {
   let folder = '';
   const reader = new TarReader(
@@ -63,7 +66,7 @@ function firstFolder(head: Buffer): string {
     { what: 'The file', filled: true },
   );
   try {
-    // Header by header: what comes behind the first volume does not matter, damaged or not.
+    // Read header by header, so that damage after the first volume does not matter.
     for (let at = 0; at < head.length && folder === ''; at += BLOCK) {
       reader.push(head.subarray(at, at + BLOCK));
     }
@@ -103,7 +106,7 @@ const LOGIN: readonly SetupQuestion[] = [
   },
 ];
 
-/** What *Add Cluster* asks about UCP or MKE: where a manager's engine is, and about the HTTP API. */
+/** The questions of *Add Cluster* for UCP or MKE: a manager's engine, and the HTTP API. */
 const ucpSetup: readonly SetupQuestion[] = [
   ...swarmSetup,
   {
@@ -132,7 +135,7 @@ const text = z.string().min(1);
 
 const { timeouts: engineTimeouts, ...engineFields } = dockerConnectionFields;
 
-/** How UCP or MKE is reached: its entry in cluster-backup.jsonc besides the common fields. */
+/** The fields of a UCP or MKE cluster in cluster-backup.jsonc, besides the common ones. */
 export const ucpConnectionSchema = z.object({
   ...engineFields,
   engines: enginesField(
@@ -186,11 +189,11 @@ export const ucpConnectionSchema = z.object({
 
 export type UcpConnection = z.infer<typeof ucpConnectionSchema>;
 
-/** The product is installed on whole machines, and asks for a licence. */
+/** There are no rehearsals, because UCP is installed on whole machines and needs a licence. */
 export const UNREHEARSED =
   'For more certainty, regularly restore a backup into a test cluster of exactly the same version.';
 
-/** Docker UCP and Mirantis MKE, as far as they are known without talking to a cluster. */
+/** The definition of the cluster type Docker UCP and Mirantis MKE. */
 export const ucp: SystemDefinition = {
   id: 'ucp',
   title: 'Docker UCP / MKE',
@@ -238,7 +241,7 @@ export const ucp: SystemDefinition = {
   },
   format: ucpFiles,
   setup: ucpSetup,
-  // The only secret is the password, and it goes to the API alone.
+  // The only secret is the password, and it is sent only to the API.
   byHand: ucpByHand,
   unrehearsed: UNREHEARSED,
   secretBinding: (connection) => {
@@ -256,7 +259,7 @@ export const ucp: SystemDefinition = {
   load: async () => (await import('./adapter')).createUcpAdapter,
 };
 
-/** The entry of a swarm at the same engines. */
+/** Returns the configuration of a swarm cluster on the same engines. */
 function companionFields(connection: unknown): Record<string, unknown> {
   const { engines, ...rest } = ucpConnectionSchema.parse(connection);
   const main = Object.entries(rest).filter(([field]) => field in engineFields);

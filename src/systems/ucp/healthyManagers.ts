@@ -12,24 +12,26 @@ import { productImages, repositoryFor } from './productImages';
 import type { Membership, SwarmManager } from './restoreFacts';
 import { authorities } from './trust';
 
-/** Seconds; a manager that has lost its leader takes 20 to say so. */
+/** A manager without a leader takes 20 seconds to report that. */
 const PATIENCE = 25;
 
-/** The engines that answer, told apart by what they are to a restore. */
+/** The reachable engines, by their role in a restore. */
 export interface ReachedManagers {
-  /** The one that is worked on. */
+  /** The engine that the restore runs on. */
   target: NodeEngine;
   reached: ReachedEngines;
-  /** Those in the target's swarm, the target first; the target alone where it is in none. */
+  /** The engines in the target's swarm, the target first. Only the target if it is in no swarm. */
   members: NodeEngine[];
 }
 
 /**
- * The engines of the entry that answer, and the one that a restore works on: a manager with a quorum before one without
- * (of several the one that has the product, else an image of it), and any manager before an engine in no swarm, which would become a second one. After a disaster the entry's main
- * engine may be one that is gone.
+ * Connects to the configured engines and chooses the target of a restore. After a disaster, the main engine may be
+ * gone.
  *
- * @throws `docker.*` where no engine answers; `swarm.wrongNode`, `swarm.otherCluster`
+ * A manager with a quorum is preferred, first one with UCP, then one with its image. Any manager is preferred to an
+ * engine outside a swarm, which would create a second swarm.
+ *
+ * @throws `docker.*` if no engine responds; `swarm.wrongNode`, `swarm.otherCluster`
  */
 export async function reachManagers(
   { engines, connection }: UcpConnections,
@@ -53,7 +55,7 @@ export async function reachManagers(
   return { target, reached, members: [target, ...others] };
 }
 
-/** Where the product is, its image is too. */
+/** Prefers a manager with UCP installed, which also has its image, then a manager with only the image. */
 async function fittest<T extends { one: NodeEngine }>(
   able: readonly T[],
   image: string | undefined,
@@ -70,12 +72,12 @@ async function fittest<T extends { one: NodeEngine }>(
   return able[ranks.indexOf(Math.max(...ranks) as 0 | 1 | 2)];
 }
 
-/** The nodes that an engine knows; undefined where it finds no leader. */
+/** Lists the nodes, or returns undefined if the engine finds no leader. */
 function nodesOf({ engine }: NodeEngine, signal: AbortSignal): Promise<SwarmNode[] | undefined> {
   return listNodes(engine, signal).catch(() => undefined);
 }
 
-/** Where in a swarm an engine stands, and who its managers are. */
+/** Reads an engine's role in its swarm, and the swarm's managers. */
 export async function readMembership(
   { engine, state, manager, info }: NodeEngine,
   { signal }: Pick<RunContext, 'signal'>,
@@ -100,16 +102,15 @@ export async function readMembership(
       managers: nodes.filter((node) => node.Spec.Role === 'manager').map(swarmManager),
     };
   } catch (error) {
-    // Docker answers 503 or 500, by its version, where no leader is found.
+    // Without a leader, Docker responds with 503 or 500, depending on its version.
     if (isStatus(error, 500, 503)) return { state: 'noQuorum' };
     throw error;
   }
 }
 
-/** A manager of a list of nodes. */
 function swarmManager(node: SwarmNode): SwarmManager {
   const { ManagerStatus, Status, Description, ID } = node;
-  // A leader may know itself as 0.0.0.0 in one of the two.
+  // A leader may report 0.0.0.0 in one of these two fields.
   const addresses = [Status?.Addr, ManagerStatus?.Addr?.replace(/:\d+$/, '')];
   const address = addresses.find((one) => one !== undefined && one !== '' && one !== '0.0.0.0');
   return {
@@ -119,29 +120,29 @@ function swarmManager(node: SwarmNode): SwarmManager {
   };
 }
 
-/** Services of the product of which each manager that it has taken in runs a task: up to 3.1, and from 3.2 on. */
+/** UCP's agent service runs a task on each manager that UCP has joined. Its name changed in 3.2. */
 const AGENT_SERVICES = ['ucp-agent', 'ucp-manager-agent'];
 const PORT = 443;
 
 const tasksSchema = z.array(z.looseObject({ NodeID: z.string().nullish() })).nullable();
 
-/** A manager, and how its controller answers. */
+/** A manager with the response of its controller. */
 export interface PingedManager extends SwarmManager {
   answer: Pinged;
 }
 
 export interface ManagersHealth {
-  /** Those that have the product and are there: they have to be healthy. */
+  /** Managers that are up and have UCP. They must be healthy. */
   expected: PingedManager[];
-  /** Managers that are down, or have nothing of the product on them, with the reason. */
+  /** Managers that are down or have no UCP, with the reason. */
   left: { name: string; why: string }[];
 }
 
 /**
- * Asks every manager of the swarm that has the product on it whether it is healthy. Others join by themselves or are
- * joined anew (docker/docs ee/admin/restore/restore-ucp.md), and a machine that is down can't be healthy: they are told.
+ * Checks the health of every manager that has UCP. Other managers are only reported: they join by themselves or are
+ * joined again (docker/docs ee/admin/restore/restore-ucp.md), and a machine that is down can't be healthy.
  *
- * @param facts `SnapshotReport.facts` of what was restored, for its certificate authorities
+ * @param facts `SnapshotReport.facts` of the restored backup, for its certificate authorities
  */
 export async function managersHealth(
   { connection }: UcpConnections,
@@ -183,7 +184,9 @@ function whyLeft(
   return address === '' ? 'the swarm does not report its address' : undefined;
 }
 
-/** Ids of nodes that the product runs on, or is about to: by its agent's tasks, or by what an engine has. */
+/**
+ * Returns the IDs of the nodes on which UCP runs or is about to, from its agent's tasks and the engines' containers.
+ */
 async function nodesWithProduct(
   target: NodeEngine,
   members: readonly NodeEngine[],
@@ -195,7 +198,7 @@ async function nodesWithProduct(
       AGENT_SERVICES.map((service) => {
         const filters = JSON.stringify({ service: [service], 'desired-state': ['running'] });
         const ask = { query: { filters }, purpose: 'list its tasks', signal };
-        // A service that is not there is answered with 404 by some versions.
+        // Some versions respond with 404 if the service does not exist.
         return target.engine.json('/tasks', ask, tasksSchema).catch(() => []);
       }),
     ),

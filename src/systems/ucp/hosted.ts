@@ -21,8 +21,8 @@ import { lookInstalled } from './installed';
 import { versionOf } from './versions';
 
 /**
- * Copies a backup that lies on a manager, through that manager's engine: a container that never runs gives access to its
- * folder. It is removed at the end, and by the next start where this process is killed.
+ * Downloads a backup from a manager through that manager's engine, with a container that mounts the folder and never
+ * runs. The container is removed at the end, or at the next start if this process is killed.
  *
  * @throws `ucp.hostedUnknown`, `ucp.notFetchable`, `ucp.hostedGone`, `ucp.api*`, `docker.*`
  */
@@ -89,18 +89,18 @@ async function read(
   }
 }
 
-/** A folder that is not there can't be mounted; of a file the engine says so when it is read. */
+/** A missing folder fails when it is mounted, and a missing file when it is read. */
 function isGone(error: unknown): boolean {
   if (isStatus(error, 404)) return true;
   return isStatus(error, 400) && /does not exist|no such file/i.test((error as Error).message);
 }
 
-/** Every packet of an OpenPGP message begins with its highest bit set (RFC 4880, section 4.2); no tar does. */
+/** The first byte of an OpenPGP packet has its highest bit set (RFC 4880, section 4.2). That of a tar does not. */
 function isSealed(head: Buffer): boolean {
   return ((head[0] ?? 0) & 0x80) !== 0;
 }
 
-/** The version that is installed now: the controller's on that manager, else what the API says. */
+/** Returns the installed version, from the manager's controller or else from the API. */
 async function installedVersion(
   api: UcpApi,
   { engine }: NodeEngine,
@@ -130,7 +130,7 @@ function notesOf(backup: ApiBackup, where: string, version: string | undefined):
   return notes;
 }
 
-/** Image of that version; undefined where it is none that is known. */
+/** Returns the image of a version, or undefined for an unknown version. */
 function imageOf(version: string | undefined, { connection }: UcpConnections): string | undefined {
   try {
     return version === undefined ? undefined : versionOf(version, connection.image).image;
@@ -139,7 +139,7 @@ function imageOf(version: string | undefined, { connection }: UcpConnections): s
   }
 }
 
-/** As a backup by the product's container says it, and which backup it was. */
+/** Returns the same origin facts as a backup by UCP's container, plus the backup's ID and time. */
 function originOf(
   backup: ApiBackup,
   { node, clusterId, info }: NodeEngine,
@@ -158,7 +158,7 @@ function originOf(
   return Object.fromEntries(known);
 }
 
-/** Backups that the product makes over its HTTP API and keeps on the managers, from UCP 3.2 on. */
+/** The backups that UCP 3.2 and later create over the HTTP API and store on the managers. */
 export function hostedBackups(ucp: UcpConnections): HostedBackups {
   const asked = async <T>(run: (api: UcpApi) => Promise<T>): Promise<T> => {
     const api = new UcpApi(await resolveApi(ucp));

@@ -13,12 +13,12 @@ const STATES: Readonly<Record<string, HostedBackup['state']>> = {
   FAILED: 'failed',
 };
 
-/** What the product's own word for a state means. */
+/** Maps UCP's state of a backup to ours. */
 export function stateOf({ state }: ApiBackup): HostedBackup['state'] {
   return STATES[state] ?? 'unknown';
 }
 
-/** A backup as the product's API tells it, in the words of all systems. */
+/** Converts a backup from the API to the common form. */
 export function hostedBackup(backup: ApiBackup, fetch: true | string): HostedBackup {
   const { fileName, logFileName, backupPath, nodeLocation, shortError, encrypted } = backup;
   const where = [nodeLocation, backupPath].filter((part) => part !== '').join(':');
@@ -35,12 +35,12 @@ export function hostedBackup(backup: ApiBackup, fetch: true | string): HostedBac
   };
 }
 
-/** Newest first; those without a time, which no one started, last. */
+/** Sorts newest first. Backups without a time were never started, and come last. */
 export function newestFirst(backups: readonly ApiBackup[]): ApiBackup[] {
   return [...backups].sort((a, b) => (b.created ?? '').localeCompare(a.created ?? ''));
 }
 
-/** Where on a manager the file lies; undefined where the product does not say it in a way that can be followed. */
+/** Returns the location of the file on its manager, or undefined if UCP reports no usable path. */
 export function placeOf({
   backupPath,
   fileName,
@@ -48,14 +48,14 @@ export function placeOf({
   const path = backupPath.replace(/(?<=.)\/+$/, '');
   const isPlain = posix.isAbsolute(path) && posix.normalize(path) === path && !path.includes('\0');
   const isName = fileName !== '' && !/[/\0]|^\.\.?$/.test(fileName);
-  // What leads elsewhere is not what was asked for.
+  // Reject paths that could lead outside the folder.
   if (!isPlain || !isName) return undefined;
-  // It may name the file itself.
+  // The path may include the file name.
   const folder = posix.basename(path) === fileName ? posix.dirname(path) : path;
   return { folder, name: fileName };
 }
 
-/** The engine of the manager on which a backup lies: told by its host name, its id or its address. */
+/** Finds the engine of the manager that stores a backup, by host name, node ID or address. */
 export function engineOf(
   { nodeLocation }: ApiBackup,
   { all }: ReachedEngines,
@@ -66,7 +66,7 @@ export function engineOf(
   );
 }
 
-/** Whether a backup can be copied into the vault now; else why not. */
+/** Returns true if a backup can be downloaded now, otherwise the reason. */
 export function fetchable(backup: ApiBackup, reached: ReachedEngines | string): true | string {
   const state = stateOf(backup);
   if (state === 'inProgress') return 'It is not finished.';
@@ -82,7 +82,7 @@ export function fetchable(backup: ApiBackup, reached: ReachedEngines | string): 
     : `Could not connect to the engine of ${nodeLocation}: ${unreached.reason}`;
 }
 
-/** The engines through which backups can be downloaded, or why there are none. */
+/** Connects to the engines for downloads. On failure, returns the reason. */
 export function reachEngines(ucp: UcpConnections, { signal, log }: RunContext) {
   return ucp.engines
     .reach(signal, log, { anyMain: true })

@@ -15,7 +15,7 @@ import { checkPassphrase, type UcpVersion } from './versions';
 const UCP: Omit<Platform, 'where' | 'silence'> = {
   name: 'UCP',
   next: 'list the backups on the managers to see its status',
-  // Controllers restart, and load balancers change over.
+  // These errors occur while a controller restarts or a load balancer switches over.
   passing: /^ucp\.(apiFailed|apiLimited|notUcp)$/,
   isRefusal: (error) => hasCode(error, /^ucp\.api(Refused|Denied|Login|TooOld)$/),
   search: { looks: 1, patient: false },
@@ -24,9 +24,9 @@ const UCP: Omit<Platform, 'where' | 'silence'> = {
 };
 
 /**
- * Has the product make a backup that stays on a manager, and follows it to its end.
+ * Requests a backup that is stored on a manager, and waits until it ends.
  *
- * @throws `ucp.noFolder`, `ucp.busy`, `ucp.hostedFailed` with the product's own reason, `ucp.hostedSilent`, `ucp.api*`
+ * @throws `ucp.noFolder`, `ucp.busy`, `ucp.hostedFailed` with UCP's reason, `ucp.hostedSilent`, `ucp.api*`
  */
 export async function createHosted(
   ucp: UcpConnections,
@@ -84,7 +84,7 @@ export async function createHosted(
   return note === undefined ? backup : { ...backup, facts: [...backup.facts, ['Note', note]] };
 }
 
-/** The product makes one at a time. */
+/** Throws if a backup is running: UCP makes one at a time. */
 function refuseBusy(api: UcpApi, known: readonly ApiBackup[], cause?: unknown): void {
   const running = known.find((backup) => stateOf(backup) === 'inProgress');
   if (running === undefined) return;
@@ -96,7 +96,7 @@ function refuseBusy(api: UcpApi, known: readonly ApiBackup[], cause?: unknown): 
   });
 }
 
-/** By what the product encrypts; where it does not, why. */
+/** Returns the encryption fields of the request, and the reason if the backup is not encrypted. */
 export function lockOf(
   { connection }: Pick<UcpConnections, 'connection'>,
   { encryption }: Pick<BackupRequest, 'encryption'>,
@@ -112,9 +112,9 @@ export function lockOf(
 }
 
 /**
- * A name that is not there already: the product overwrites a file of the same name without a word.
+ * Returns an unused file name, because UCP overwrites an existing file without warning.
  *
- * @param taken names of the backups it knows
+ * @param taken the file names of the existing backups
  */
 export function fileNameFor(
   cluster: string,
@@ -131,7 +131,7 @@ export function fileNameFor(
   }
 }
 
-/** What has to be known of a backup that the product makes over its HTTP API and keeps on a manager. */
+/** Returns the plan lines for a backup over the HTTP API. */
 export function hostedLines(
   ucp: Pick<UcpConnections, 'connection'>,
   request: Pick<BackupRequest, 'encryption' | 'on'>,

@@ -4,15 +4,15 @@ import type { RunContext } from '../../core/ports';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 import { UCP_VOLUMES } from './archive/layout';
 
-/* What we read of an engine's answers about containers (moby api/swagger.yaml). */
+/* The parts of the engine's responses about containers that we read (moby api/swagger.yaml). */
 
-/** Go writes what is not set as null, or leaves it out: both are undefined here. */
+/** Go writes unset values as null or omits them. Both become undefined. */
 const given = <T>(value: T): NonNullable<T> | undefined => value ?? undefined;
 const text = z.string();
 const optionalText = text.nullish().transform(given);
 const labels = z.record(text, text).nullish().transform(given);
 
-/** A container of a list. */
+/** A list of containers. */
 export const listedSchema = z
   .array(
     z.looseObject({
@@ -29,7 +29,7 @@ export const listedSchema = z
   .transform((list) => list ?? []);
 export type ListedContainer = z.infer<typeof listedSchema>[number];
 
-/** A container, looked at. */
+/** An inspected container. */
 export const containerSchema = z.looseObject({
   Id: text,
   Name: optionalText,
@@ -52,7 +52,7 @@ export const exitSchema = z.looseObject({
   Error: z.looseObject({ Message: optionalText }).nullish().transform(given),
 });
 
-/** What `/info` says of how an engine is secured: `name=selinux`, `name=seccomp,profile=default`. */
+/** The security options in `/info`: `name=selinux`, `name=seccomp,profile=default`. */
 export const securitySchema = z.looseObject({
   SecurityOptions: z.array(text).nullish().transform(given),
 });
@@ -62,26 +62,26 @@ export function nameOf({ Names }: ListedContainer): string {
   return (Names?.find((name) => name.lastIndexOf('/') === 0) ?? '').slice(1);
 }
 
-/** Label on the controller that says which version is installed. */
+/** The controller's label with the installed version. */
 export const VERSION_LABEL = 'com.docker.ucp.version';
 export const CONTROLLER = 'ucp-controller';
 
-/** What there is of the product on some engines. */
+/** The parts of UCP that exist on one or more engines. */
 export interface Installed {
-  /** Of a controller; undefined where there is none, or it does not say. */
+  /** The controller's version. Undefined if there is no controller or no version label. */
   version?: string | undefined;
-  /** Names of the product's containers, running or not. */
+  /** The names of UCP's containers, running or not. */
   containers: readonly string[];
   /** Names of its volumes. */
   volumes: readonly string[];
 }
 
-/** Whether anything that runs, or could, is there; volumes alone are remains. */
+/** Whether UCP has containers. Volumes alone are only leftovers. */
 export function isInstalled({ containers }: Installed): boolean {
   return containers.length > 0;
 }
 
-/** Whether nothing of the product is there. */
+/** Whether UCP has neither containers nor volumes. */
 export function isBare({ containers, volumes }: Installed): boolean {
   return containers.length === 0 && volumes.length === 0;
 }
@@ -90,7 +90,7 @@ export const volumesSchema = z.looseObject({
   Volumes: z.array(z.looseObject({ Name: z.string() })).nullish(),
 });
 
-/** Looks what of the product is on an engine; the container of a run of ours, `ucp`, does not count. */
+/** Reads which parts of UCP exist on an engine. The command container `ucp` does not count. */
 export async function lookInstalled(
   engine: DockerEngine,
   { signal }: Pick<RunContext, 'signal'>,
@@ -117,7 +117,7 @@ export async function lookInstalled(
   };
 }
 
-/** What there is on several engines, as one. */
+/** Merges the results of several engines. */
 export function joinInstalled(all: readonly Installed[]): Installed {
   const version = all.find((one) => one.version !== undefined)?.version;
   return {

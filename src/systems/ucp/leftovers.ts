@@ -26,12 +26,12 @@ const entrySchema = z.object({
   id: z.string(),
   name: z.string(),
 });
-/** A container of the product that ran before a run that may stop it. */
+/** A UCP container that was running before a command that may stop it. */
 type PartEntry = z.infer<typeof entrySchema>;
 
 const journalSchema = z.object({
   ...journalFields,
-  /** The product's command. */
+  /** The UCP command. */
   command: z.string(),
   /** Host name of the manager it runs on. */
   node: z.string(),
@@ -39,7 +39,7 @@ const journalSchema = z.object({
 });
 type LeftProductRun = LeftRun<z.infer<typeof journalSchema>>;
 
-/** What a run of the product's container may leave on a manager: itself, and containers that it stopped. */
+/** Records what a UCP command may leave behind on a manager: its own container, and the containers that it stopped. */
 export class ProductJournal extends RunJournal<PartEntry> {
   private constructor(
     folder: string,
@@ -49,7 +49,7 @@ export class ProductJournal extends RunJournal<PartEntry> {
     super(folder);
   }
 
-  /** Begins a run's journal; it is on the disk when this resolves. */
+  /** Creates the journal of a run. It is on disk when this resolves. */
   static begin(folder: string, command: string, node: string, log: Log): Promise<ProductJournal> {
     return new ProductJournal(folder, command, node).begun(log);
   }
@@ -59,17 +59,17 @@ export class ProductJournal extends RunJournal<PartEntry> {
   }
 }
 
-/** The journals there are, oldest first. */
+/** Reads all journals, oldest first. */
 export function readProductRuns(folder: string): Promise<LeftProductRun[]> {
   return readRuns(folder, journalSchema);
 }
 
-/** Milliseconds for what must be done also after a cancel. */
+/** The timeout for requests that must also complete after a cancellation. */
 const MUST = 60_000;
-/** The product's containers are called `ucp-controller`, `ucp-kv` …; the one that runs a command is `ucp`. */
+/** UCP's containers are named `ucp-controller`, `ucp-kv` and so on. The command container is named `ucp`. */
 const PART = /^ucp-[a-z0-9]/;
 
-/** The product's containers that run on a manager. Tasks of the swarm are not among them: the swarm keeps those. */
+/** Lists UCP's running containers on a manager. Swarm tasks are left out, because the swarm restarts them. */
 export async function runningParts(
   engine: DockerEngine,
   signal: AbortSignal,
@@ -84,9 +84,9 @@ export async function runningParts(
 }
 
 /**
- * Starts what ran before and does not now, also when all else was cancelled. What was removed meanwhile is left out.
+ * Starts the containers that ran before and are stopped now, even after a cancellation. Removed containers are skipped.
  *
- * @returns names of those that were started, and a sentence for each that could not be
+ * @returns the names of the started containers, and a sentence for each failure
  */
 export async function startParts(
   engine: DockerEngine,
@@ -114,15 +114,15 @@ export async function startParts(
 }
 
 /*
- * Up to 3.1 the product's `backup` starts a second container, which works from a copy of the store in a volume. It takes
- * both away itself; ended by force, it leaves them, and no further backup begins while the volume is there
- * (docker/orca, bootstrap/backup/backup.go and bootstrap/client/phase2.go).
+ * Up to 3.1, UCP's `backup` starts a second container, which works on a copy of the store in a volume. It removes both
+ * itself. If it is killed, both remain, and no other backup starts while the volume exists (docker/orca,
+ * bootstrap/backup/backup.go and bootstrap/client/phase2.go).
  */
 const WORKER = 'ucp-phase2';
 const CONTAINERS = [WORKER, 'ucp-kv-backup'];
 const VOLUME = 'ucp-kv-backup';
 
-/** Takes away what a backup has left that was ended by force. */
+/** Removes what a killed backup left behind. */
 export async function removeSecondPhase(engine: DockerEngine): Promise<void> {
   for (const name of CONTAINERS) {
     await remove(engine, `/containers/${name}`, { force: true, v: true });
@@ -131,9 +131,9 @@ export async function removeSecondPhase(engine: DockerEngine): Promise<void> {
 }
 
 /**
- * Makes way for a backup that has the product's own container already.
+ * Removes the leftovers of an earlier backup. Call it after the command container was created.
  *
- * @throws `ucp.busy` while the second container of another one runs
+ * @throws `ucp.busy` while the second container of another backup runs
  */
 export async function clearSecondPhase(engine: DockerEngine, signal: AbortSignal): Promise<void> {
   const request = { purpose: 'look for another backup', signal };
@@ -152,7 +152,7 @@ export async function clearSecondPhase(engine: DockerEngine, signal: AbortSignal
   await removeSecondPhase(engine);
 }
 
-/** What runs that were cut off have left, from their journals alone. */
+/** Describes what interrupted runs left behind, from their journals alone. */
 export async function interruptedRuns(connections: UcpConnections): Promise<string[]> {
   const left = (await readProductRuns(connections.journals)).filter(({ alive }) => !alive);
   const runs = left.map(({ command, node, since, containers }) =>
@@ -160,13 +160,13 @@ export async function interruptedRuns(connections: UcpConnections): Promise<stri
       ? `a ${command} on ${node} of ${since} was interrupted; its container has to be removed`
       : `a ${command} on ${node} of ${since} was interrupted; its container has to be removed, and ${listText(containers.map(({ name }) => name))} may be stopped`,
   );
-  // What a backup was copied from a manager through.
+  // Also the helper containers of interrupted downloads.
   return [...runs, ...(await helperRuns(connections.engines))];
 }
 
 /**
- * Removes the containers of runs that were cut off, and starts what they had stopped. What can't be done now stays in
- * its journal for the next time; the lines say so.
+ * Removes the containers of interrupted runs, and starts the containers that they stopped. What fails is reported, and
+ * stays in the journal for the next attempt.
  */
 export async function resumeRuns(
   connections: UcpConnections,
@@ -186,7 +186,7 @@ export async function resumeRuns(
   return said;
 }
 
-/** Whether the product had begun to write, its volumes tell: they are looked at by each plan. */
+/** Each restore plan inspects UCP's volumes, which show whether the restore had started to write. */
 const RESTORE_CUT_OFF =
   'The restore is incomplete. Restore again: the new plan shows what is installed now.';
 
@@ -206,7 +206,7 @@ async function finish(
   }
   try {
     const removed = await removeLeftovers(on.engine, run, context.log);
-    // Only a backup that works in a second container stops others.
+    // Only backups that use a second container stop other containers.
     if (command === 'backup' && containers.length > 0) await removeSecondPhase(on.engine);
     const { started, problems } = await startParts(on.engine, containers, context.log);
     return {

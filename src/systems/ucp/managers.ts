@@ -10,12 +10,12 @@ import type { UcpConnections } from './connections';
 import { ucpErrors } from './errors';
 import { listedSchema, nameOf, type ListedContainer, CONTROLLER, VERSION_LABEL } from './installed';
 
-/** Seconds that a swarm without a leader may take to say so. */
+/** How long a swarm may take to report that it has no leader. */
 const LEADERLESS = 15;
 
-/** The product's controller on a manager. */
+/** The container `ucp-controller` on a manager. */
 export interface Controller {
-  /** As its label says; undefined where it has none. */
+  /** From its label; undefined without the label. */
   version: string | undefined;
   /** "Up 3 hours (healthy)", "Exited (1) 2 days ago". */
   status: string;
@@ -23,32 +23,32 @@ export interface Controller {
   healthy: boolean;
 }
 
-/** A manager of the swarm that the product runs on. */
+/** A manager of the swarm that UCP runs on. */
 export interface UcpManager {
   name: string;
-  /** As the swarm has it. */
+  /** The swarm's record of the node. */
   node: SwarmNode | undefined;
   leader: boolean;
-  /** The swarm reaches it. */
+  /** Whether the swarm can reach it. */
   reachable: boolean;
-  /** Undefined where no engine of the entry is its. */
+  /** Undefined if its engine is not configured. */
   engine: NodeEngine | undefined;
   controller: Controller | undefined;
 }
 
 export interface UcpManagers {
   reached: ReachedEngines;
-  /** Those of the entry first and in its order; then what else the swarm knows. */
+  /** The configured managers first, in their order, then the swarm's other managers. */
   managers: UcpManager[];
-  /** All nodes of the swarm; undefined where it can't be asked. */
+  /** All nodes of the swarm; undefined if they can't be listed. */
   nodes: SwarmNode[] | undefined;
-  /** The instance: UCP has the swarm's id. */
+  /** UCP's instance ID, which is the swarm's ID. */
   instance: string | undefined;
-  /** As the controllers say; the newest where they differ. */
+  /** The newest version among the controllers. */
   version: string | undefined;
 }
 
-/** Asks the engines which of them are managers with the product on them. */
+/** Reads which engines are managers, and whether they have UCP. */
 export async function readManagers(
   connections: UcpConnections,
   { signal, log }: RunContext,
@@ -89,7 +89,7 @@ export async function readManagers(
   };
 }
 
-/** Whether it can take a backup, and why it should not where it should not. */
+/** Returns why a manager can't or should not make a backup, or undefined if it is healthy. */
 export function hindrance(manager: UcpManager): string | undefined {
   const { name, engine, controller, reachable } = manager;
   if (engine === undefined) return `the engine of ${name} is not in the configuration`;
@@ -99,22 +99,22 @@ export function hindrance(manager: UcpManager): string | undefined {
   return reachable ? undefined : `the swarm can't reach ${name}`;
 }
 
-/** A manager with the product on it, at an engine of the entry. */
+/** A manager that has UCP and a configured engine. */
 export interface Candidate extends UcpManager {
   engine: NodeEngine;
   controller: Controller;
 }
 
-/** Those that could take a backup: the best first. */
+/** Returns the managers that could make a backup, best first. */
 export function candidates({ managers }: Pick<UcpManagers, 'managers'>): Candidate[] {
   const rank = (one: UcpManager) => (hindrance(one) === undefined ? 0 : 2) + (one.leader ? 1 : 0);
   return managers.filter(isCandidate).sort((a, b) => rank(a) - rank(b));
 }
 
 /**
- * The one that takes the backup: a healthy one, not the leader where there is a choice, in the entry's order.
+ * Chooses the manager for a backup: a healthy one, not the leader if possible, in the order of the configuration.
  *
- * @param on the one that was asked for
+ * @param on the manager that the user requested
  * @throws `ucp.unknownManager`, `ucp.noManager`, `ucp.notInstalled`
  */
 export function pick(found: UcpManagers, on: string | undefined): Candidate {
@@ -167,7 +167,8 @@ async function readNodes(
 }
 
 /**
- * Reached with a client bundle, the product stands before all engines, and names containers `node/ucp-controller`.
+ * Throws if the address is that of a client bundle. UCP then proxies all engines, and names containers
+ * `node/ucp-controller`.
  *
  * @throws `ucp.notInstalled`
  */

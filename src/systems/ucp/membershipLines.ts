@@ -6,7 +6,7 @@ import { hostAddress, isHostAddress, type RestoreFacts, type SwarmManager } from
 import type { Membership } from './restoreFacts';
 import { decideImage } from './restoreImage';
 
-/** Where it is restored: on a manager, or on an engine that becomes one. */
+/** Returns the plan lines about the target: a manager, or an engine that becomes one. */
 export function membership(facts: RestoreFacts): PlanLine[] {
   const { node, swarm } = facts;
   if (swarm.state === 'manager') return managers(node, swarm.managers);
@@ -42,7 +42,7 @@ function notManager(node: string, swarm: Exclude<Membership, { state: 'manager' 
   }
 }
 
-/** Options of the product's `restore` from 3.2 on (docker/docs reference/ucp/3.2/cli/restore.md). */
+/** Options of UCP's `restore` in 3.2 and later (docker/docs reference/ucp/3.2/cli/restore.md). */
 const SWARM_OPTIONS: readonly PlanQuestion[] = [
   {
     answer: 'dataPathAddress',

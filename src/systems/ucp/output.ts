@@ -4,19 +4,17 @@ import * as z from 'zod';
 import { maskSharePasswords, redact } from '../../core/redact';
 import { ucpErrors } from './errors';
 
-/** What is looked at of a line, and what is kept of it; characters. */
+/** How many characters of a line are parsed, and how many are kept. */
 const READ = 16 * 1024;
 const KEPT = 1000;
-/** Lines that are kept of a run. */
 const LINES = 200;
-/** Bytes of the log of a run. */
 const LONGEST_LOG = 256 << 20;
-/** Bytes that show that a run continues, if no line ends in them. */
+/** This many bytes count as progress, even without a line break. */
 const PROGRESS = 1024;
 
 type LogLevel = 'debug' | 'info' | 'warning' | 'error' | 'fatal';
 
-/** A line that the product writes to standard error. */
+/** A line that UCP writes to standard error. */
 export interface LogLine {
   level: LogLevel;
   /** Masked, without control characters. */
@@ -36,7 +34,7 @@ const LEVELS: Readonly<Record<string, LogLevel>> = {
 const jsonSchema = z.looseObject({ level: z.string(), msg: z.string().optional() });
 
 /**
- * The log of a run, as it comes: lines of logrus, as text or as JSON (`--jsonlog`). Keeps the last lines only.
+ * Parses the log of a run as it arrives: logrus lines, as text or as JSON (`--jsonlog`). Keeps only the last lines.
  *
  * @see github.com/sirupsen/logrus text_formatter.go, json_formatter.go
  */
@@ -46,9 +44,9 @@ export class ProductLog {
   #skipping = false;
   #bytes = 0;
   readonly lines: LogLine[] = [];
-  /** The first that says that all is over. */
+  /** The first fatal line. */
   fatal: LogLine | undefined;
-  /** The last that says that something failed. */
+  /** The last error line. */
   error: LogLine | undefined;
 
   constructor(
@@ -73,7 +71,7 @@ export class ProductLog {
     this.#rest = '';
   }
 
-  /** Why it failed, in the product's words; undefined where it gave none. */
+  /** UCP's message about the failure, if there is one. */
   get reason(): string | undefined {
     return (this.fatal ?? this.error ?? this.lines.at(-1))?.message;
   }
@@ -88,7 +86,7 @@ export class ProductLog {
     if (this.#skipping) return;
     this.#rest += text.slice(from);
     if (this.#rest.length < READ) return;
-    // The rest of a line without an end is of no use.
+    // Skip the rest of an overlong line.
     this.#line(this.#rest);
     this.#rest = '';
     this.#skipping = true;
@@ -105,7 +103,7 @@ export class ProductLog {
   }
 }
 
-/** One line of logrus; undefined for an empty one. What is not logrus's counts as information. */
+/** Parses a logrus line. Returns undefined for an empty line. Other text gets the level "info". */
 export function parseLogLine(text: string, secrets: readonly string[] = []): LogLine | undefined {
   const plain = printable(text);
   if (plain === '') return undefined;
@@ -115,7 +113,7 @@ export function parseLogLine(text: string, secrets: readonly string[] = []): Log
   return { level, message: printable(maskSharePasswords(redact(message, secrets))).slice(0, KEPT) };
 }
 
-/** The product's own step, as a phase of the progress; undefined for what is no step. */
+/** Returns a log line as a progress phase, or undefined if it does not describe a step. */
 export function phaseOf({ level, message }: LogLine): string | undefined {
   if (level !== 'info' || message.length > 120) return undefined;
   return message.replace(/[.…\s]+$/, '') || undefined;
@@ -148,7 +146,7 @@ function fromPairs(text: string): LogLine | undefined {
     try {
       message = String(JSON.parse(quoted));
     } catch {
-      // Go quotes a little otherwise than JSON.
+      // Go's quoting differs slightly from JSON.
       message = quoted.slice(1, -1).replace(/\\(.)/g, '$1');
     }
   }
@@ -170,17 +168,17 @@ function printable(text: string): string {
   );
 }
 
-/** Watches a run that neither says nor gives nor takes anything. Time in which we hold it back is not its own. */
+/** Detects a run without any input or output. Time in which the run waits for this process does not count. */
 export class Silence {
   readonly #timer: NodeJS.Timeout;
   #last = Date.now();
   #bytes = 0;
 
   /**
-   * @param limit seconds
+   * @param limitSeconds how long the run may be idle
    * @param connection the run's input and output
-   * @param output what of it is read by others
-   * @param hasInput whether it is given any: then it may wait for us
+   * @param output the part of the output that others read
+   * @param hasInput whether the run gets input, and so may be waiting for it
    */
   constructor(
     limit: number,

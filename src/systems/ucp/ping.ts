@@ -3,16 +3,15 @@ import { isIPv6 } from 'node:net';
 import { coreErrors } from '../../core/errors';
 import { withTimeLimit } from '../shared/timeLimit';
 
-/** How a controller answered to `/_ping`. */
+/** The result of `/_ping` on a controller. */
 export type Pinged =
   | { state: 'healthy' }
-  /** It answers, and not with 200. */
+  /** The controller responded with another status than 200. */
   | { state: 'unhealthy'; status: number }
-  /** Its certificate is signed by none of the authorities. */
+  /** None of the trusted CAs signed its certificate. */
   | { state: 'untrusted'; reason: string }
   | { state: 'silent'; reason: string };
 
-/** Milliseconds until a controller has answered. */
 const LIMIT = 10_000;
 
 const UNTRUSTED = new Set([
@@ -29,11 +28,11 @@ const UNTRUSTED = new Set([
 /**
  * Asks a controller whether its manager is healthy (GET /_ping; docker/docs ee/admin/restore/restore-ucp.md).
  *
- * The chain of its certificate is verified, its names are not compared: a restore brings back the certificate as it
- * was, with the names of the machines of then. No credential and nothing of the cluster is sent, and only the status is
- * read, so that one who holds another certificate of the same authority learns nothing and can only lie about health.
+ * The certificate chain is verified, but not the host name: a restore brings back the old certificate, with the names
+ * of the old machines. No credentials or cluster data are sent, and only the status is read. So someone with another
+ * certificate of the same CA learns nothing, and can only lie about health.
  *
- * @param ca PEM; the system's own authorities when empty
+ * @param ca PEM; the system's CAs if empty
  * @throws `core.cancelled`
  */
 export function ping(
@@ -60,7 +59,7 @@ export function ping(
       },
       (response) => {
         const status = response.statusCode ?? 0;
-        // The text says no more than the status.
+        // The body adds nothing to the status.
         response.destroy();
         resolve(status === 200 ? { state: 'healthy' } : { state: 'unhealthy', status });
       },
@@ -70,14 +69,13 @@ export function ping(
       else if (over.aborted)
         resolve({ state: 'silent', reason: `no response in ${LIMIT / 1000} s` });
       else if (UNTRUSTED.has(error.code ?? '')) {
-        // What follows is advice for programmers.
+        // The rest of the message is advice for programmers.
         resolve({ state: 'untrusted', reason: error.message.split(';')[0] ?? '' });
       } else resolve({ state: 'silent', reason: error.message });
     });
   });
 }
 
-/** What was answered, in a few words. */
 export function pingWords(pinged: Pinged): string {
   switch (pinged.state) {
     case 'healthy':

@@ -10,17 +10,17 @@ import { ucpErrors } from './errors';
 import { containerSchema, exitSchema, securitySchema, type InspectedContainer } from './installed';
 import type { UcpVersion } from './versions';
 
-/** The name that the product asks for: a second run can't have it. */
+/** UCP requires this name. It also prevents a second run on the same engine. */
 const PRODUCT_NAME = 'ucp';
-/** Milliseconds for what must be done also after a cancel. */
+/** The timeout for requests that must also complete after a cancellation. */
 const MUST = 60_000;
 const SOCKET = '/var/run/docker.sock:/var/run/docker.sock';
-/** The first that answers a wait before it is over. */
+/** The first API version that responds to a wait request before the wait is over. */
 const EARLY_WAIT = '1.30';
-/** Of the response with the exit code. Whoever reads the container's output limits the time. */
+/** Limits for the response with the exit code. The reader of the container's output limits the time. */
 const EXIT_LIMITS = { size: 64 << 10, time: Infinity };
 
-/** The container in which a command of the product runs. */
+/** The container in which a UCP command runs. */
 export class ProductContainer {
   #id: string | undefined;
 
@@ -62,7 +62,7 @@ export class ProductContainer {
             },
           },
           purpose,
-          // Not cut short: what it made would not be known.
+          // Not cancellable, because it would then be unknown whether the container exists.
           signal: AbortSignal.timeout(MUST),
         },
         createdSchema,
@@ -80,7 +80,7 @@ export class ProductContainer {
     }
   }
 
-  /** Its input and output; before it starts, or the first bytes would be lost. */
+  /** Attaches to the input and output. Call it before `start`, or the first bytes are lost. */
   attach(signal: AbortSignal): Promise<Duplex> {
     const { stdin, purpose } = this.command;
     const query = { stream: true, stdin: stdin !== undefined, stdout: true, stderr: true };
@@ -88,14 +88,15 @@ export class ProductContainer {
   }
 
   /**
-   * Starts it.
-   * @returns its exit code, once it has one
+   * Starts the container.
+   *
+   * @returns a promise of its exit code
    */
   async start(signal: AbortSignal): Promise<{ exit: Promise<number> }> {
     const { engine } = this.on;
     const { purpose } = this.command;
     const early = !isOlder(await engine.apiVersion(signal), EARLY_WAIT);
-    // Begun before the start, so that an end right after it is not missed.
+    // Wait before starting, so that an immediate exit is not missed.
     const begun = early ? await this.#wait('next-exit', signal) : undefined;
     begun?.exit.catch(() => undefined);
     await engine.json(this.#path('/start'), { method: 'POST', purpose, signal });
@@ -109,7 +110,7 @@ export class ProductContainer {
       query: { condition },
       purpose: this.command.purpose,
       signal,
-      // As long as it takes; who watches its output sees when nothing comes.
+      // No timeout here: the reader of the output detects a stall.
       ...{ timeout: Infinity, idle: Infinity },
     });
     const read = async (): Promise<number> => {
@@ -124,7 +125,7 @@ export class ProductContainer {
     return { exit: read() };
   }
 
-  /** Ends and removes it, also when all else was cancelled. */
+  /** Stops and removes the container, even after a cancellation. */
   async remove(): Promise<void> {
     if (this.#id === undefined) return;
     await remove(this.on.engine, `/containers/${this.#id}`, { force: true, v: true });
@@ -144,7 +145,7 @@ function parseExit(text: string, node: string) {
   }
 }
 
-/** The container that has the product's name now; undefined when there is none. */
+/** Finds the container named `ucp`, if there is one. */
 export async function productContainer(
   { engine }: NodeEngine,
   signal: AbortSignal,
@@ -158,12 +159,12 @@ export async function productContainer(
   }
 }
 
-/** The run of ours that a container belongs to. */
+/** Returns the ID of the Cluster Backup run that a container belongs to. */
 export function runOf({ Config }: InspectedContainer): string | undefined {
   return Config.Labels?.[RUN_LABEL];
 }
 
-/** What has the name, since when and whose it is; never its options, which may hold a passphrase. */
+/** Describes the container that blocks the name. Never includes its options, which may contain a passphrase. */
 export function busyText(node: string, found: InspectedContainer): string {
   const { Config, State, Created } = found;
   const command = /^[a-z][a-z-]{0,30}$/.exec(Config.Cmd?.[0] ?? '')?.[0] ?? 'an unknown command';
@@ -177,7 +178,7 @@ export function busyText(node: string, found: InspectedContainer): string {
   return `On ${node} a container "${PRODUCT_NAME}" with ${command} of ${Config.Image ?? 'an unknown image'} ${state} since ${since}, and only one can exist at a time. ${whose}`;
 }
 
-/** A command of the product, run in its own container on one manager. */
+/** A UCP command that runs in its own container on one manager. */
 export interface ProductCommand {
   version: UcpVersion;
   /** `backup`, `restore`, `uninstall-ucp`. */
@@ -188,10 +189,10 @@ export interface ProductCommand {
   stdin?: Readable;
   /** Further binds besides the engine's socket: `/var/log:/var/log`. */
   binds?: readonly string[];
-  /** Masked in all that the product says. */
+  /** Masked in all of UCP's output. */
   secrets: readonly string[];
   /** For messages: "take a backup". */
   purpose: string;
-  /** Seconds in which it may say and give nothing; the entry's `timeouts.silence` when left out. */
+  /** How many seconds the command may produce no output. Default: `timeouts.silence`. */
   silence?: number;
 }

@@ -16,19 +16,19 @@ import {
 import { ProductContainer, busyText, productContainer, runOf } from './productContainer';
 import type { ProductCommand } from './productContainer';
 
-/** Runs of this process that are just being tidied up, by their id. */
+/** The cleanups that are in progress in this process, by run ID. */
 const ending = new Map<string, Promise<void>>();
 
-/** How often the name is asked for. */
+/** How often to try to get the container's name. */
 const TRIES = 3;
 
-/** What has to be done when a run is over, however it ended: once, also after a cancel. */
+/** Cleans up once after a run, however it ended, including a cancellation. */
 export class RunEnd {
-  /** Settles when all is done. */
+  /** Resolves when the cleanup is finished. */
   readonly tidied: Promise<void>;
-  /** A sentence for each container of the product that could not be started again. */
+  /** A sentence for each UCP container that could not be started again. */
   readonly problems: string[] = [];
-  /** The product works in a second container, which has to go as well. */
+  /** Whether UCP uses a second container, which must be removed too. */
   hasSecondPhase = false;
   #begun = false;
   #over: () => void = () => undefined;
@@ -42,7 +42,7 @@ export class RunEnd {
     this.tidied = new Promise((resolve) => (this.#over = resolve));
   }
 
-  /** Removes the container, and starts what ran before it and does not now. Never throws. */
+  /** Removes the container, and restarts the containers that the run stopped. Never throws. */
   tidy(): Promise<void> {
     if (!this.#begun) {
       this.#begun = true;
@@ -78,7 +78,7 @@ export class RunEnd {
 }
 
 /**
- * Creates the container, with a journal on the disk before it. What a run of ours that is over has left under its name
+ * Writes a journal, then creates the container. If a finished run of Cluster Backup left a container with that name, it
  * is removed first.
  *
  * @throws `ucp.busy`, `ucp.imageMissing`, `docker.*`
@@ -108,7 +108,7 @@ export async function claimContainer(
   }
 }
 
-/** After a failed creation. Where no answer came, the engine may have made it all the same: it is looked for. */
+/** Cleans up after a failed creation. If there was no response, the engine may have created the container anyway. */
 async function unmade(
   { engine }: NodeEngine,
   journal: ProductJournal,
@@ -120,12 +120,12 @@ async function unmade(
     if (!saidNo) await removeLeftovers(engine, journal.run, log);
     await journal.clear();
   } catch {
-    // The next start does it.
+    // The next start cleans up.
     journal.leave();
   }
 }
 
-/** Waits for a run of ours that is ending, or finishes one that was cut off; false where there is none such. */
+/** Waits for the cleanup of one of our runs, or cleans up an interrupted one. Returns false if neither applies. */
 async function makeWay(
   connections: UcpConnections,
   run: string | undefined,

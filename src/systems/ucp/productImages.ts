@@ -2,16 +2,16 @@ import * as z from 'zod';
 import type { RunContext } from '../../core/ports';
 import type { DockerEngine } from '../shared/docker/engine/engine';
 
-/** A version of the product, taken apart. */
+/** The parts of a UCP version. */
 interface VersionParts {
   major: number;
   minor: number;
   patch: number;
-  /** What stands behind the numbers: `-rc1`. */
+  /** The suffix after the numbers: `-rc1`. */
   rest: string;
 }
 
-/** Takes `3.2.6` apart; undefined for what is no version. */
+/** Parses `3.2.6`. Returns undefined for an invalid version. */
 export function versionParts(version: string): VersionParts | undefined {
   const match = /^(\d{1,4})\.(\d{1,4})\.(\d{1,4})([-+.][\w.+-]{1,40})?$/.exec(version);
   if (match === null) return undefined;
@@ -36,9 +36,9 @@ export function vendorRepository({ major, minor, patch }: Omit<VersionParts, 're
 }
 
 /**
- * The repository of the image of a version; undefined for another product's.
+ * Returns the image repository for a version, or undefined if it is not a version of UCP 2 or 3.
  *
- * @param image of the entry, where it is another than the vendor's
+ * @param image the configured repository, if it is not the vendor's
  */
 export function repositoryFor(version: string, image: string | undefined): string | undefined {
   const parts = versionParts(version);
@@ -53,7 +53,7 @@ export function compareVersions(one: string, other: string): number {
   return a.major - b.major || a.minor - b.minor || a.patch - b.patch || (a.rest < b.rest ? -1 : 1);
 }
 
-/** An image of the product that is on an engine. */
+/** A UCP image on an engine. */
 export interface ProductImage {
   /** As the engine names it: `docker/ucp:3.2.6`. */
   reference: string;
@@ -63,9 +63,9 @@ export interface ProductImage {
 const imagesSchema = z.array(z.looseObject({ RepoTags: z.array(z.string()).nullish() })).nullable();
 
 /**
- * The images of the product on an engine, oldest first.
+ * Lists the UCP images on an engine, oldest first.
  *
- * @param repositoryOf the repository in which an image of a version is looked for; undefined for another product's
+ * @param repositoryOf returns the expected repository for a version, or undefined if it is not a UCP version
  */
 export async function productImages(
   engine: DockerEngine,

@@ -12,24 +12,26 @@ import { runningParts, clearSecondPhase } from './leftovers';
 import { claimContainer, RunEnd } from './productEnd';
 import type { ProductCommand } from './productContainer';
 
-/** Milliseconds that a container may take to end once its output has. */
+/** How long a container may take to exit after its output has ended. */
 const ENDS_WITHIN = 60_000;
 
 interface ProductRun {
-  /** Its standard output. Ends only after the product has ended well; fails with `ucp.*` or `docker.*` otherwise. */
+  /**
+   * The standard output. It ends only after the command has succeeded, and otherwise fails with `ucp.*` or `docker.*`.
+   */
   stdout: Readable;
   /**
-   * Settles when the product has ended and its container is gone, with the last lines of its log. Rejects as `stdout`
-   * does. Standard output has to be read meanwhile (`stdout.resume()` where nobody wants it).
+   * Resolves with the last log lines when the command has ended and its container is removed. Rejects when `stdout`
+   * fails. `stdout` must be read meanwhile (call `stdout.resume()` to discard it).
    */
   done: Promise<{ log: readonly LogLine[] }>;
 }
 
 /**
- * Runs a command of the product on a manager. Whatever happens, its container is gone in the end, and the product's
- * containers that it had stopped run again; `connections.close()` waits for that.
+ * Runs a UCP command on a manager. In every case, its container is removed at the end, and the UCP containers that it
+ * stopped are started again. `connections.close()` waits for that.
  *
- * @throws `ucp.imageMissing`, `ucp.busy`, `docker.*`; what comes later fails the output
+ * @throws `ucp.imageMissing`, `ucp.busy`, `docker.*`; later errors fail the output
  */
 export async function runProduct(
   connections: UcpConnections,
@@ -43,7 +45,8 @@ export async function runProduct(
   const parts = stops ? await runningParts(on.engine, signal) : [];
   const { container, journal } = await claimContainer(connections, on, command, context);
   const end = new RunEnd(on, container, journal, log);
-  // The connection outlives a cancel until the container is gone: an input that breaks off would look like a whole one.
+  // After a cancellation, the connection stays open until the container is removed. Otherwise a truncated input would
+  // look complete.
   const open = new AbortController();
   try {
     throwIfCancelled(signal);
@@ -65,7 +68,7 @@ export async function runProduct(
   }
 }
 
-/** One run on its way: whatever ends it, its container is gone before the output fails. */
+/** Monitors a running command. However the run ends, its container is removed before the output fails. */
 class Following {
   #failure: Error | undefined;
 
@@ -111,7 +114,7 @@ class Following {
       const code = await this.#exitCode(exit);
       log.end();
       this.#judge(code, log);
-      // Its containers run again before it counts as done.
+      // The run is done only when UCP's containers run again.
       await this.end.tidy();
     };
     async function* bytes(): AsyncGenerator<Buffer> {
@@ -130,7 +133,7 @@ class Following {
       stdout.once('end', () => resolve({ log: log.lines }));
       stdout.once('error', reject);
       stdout.once('close', () => {
-        // Whoever reads no further wants none of it.
+        // If the reader closes the stream, the run is cancelled.
         cancel();
         void this.end.tidied.then(letGo);
         reject(this.#failure ?? coreErrors.cancelled({ message: 'Cancelled.' }));
@@ -141,7 +144,7 @@ class Following {
     return { stdout, done };
   }
 
-  /** Passes the first failure on, after all has been tidied up. */
+  /** Rethrows the first failure, after the cleanup. */
   async *#guarded(source: AsyncGenerator<Buffer>, letGo: () => void): AsyncGenerator<Buffer> {
     try {
       yield* source;
@@ -162,7 +165,7 @@ class Following {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** The container first: only then may its input and output break off. */
+  /** Removes the container first, and only then closes its input and output. */
   #stop(error: Error): void {
     if (this.#failure !== undefined) return;
     this.#failure = error;
@@ -209,7 +212,7 @@ class Following {
   }
 }
 
-/** Gives it its input, and ends that only where the source did. */
+/** Writes the source to the container's input, and ends the input only if the source ended normally. */
 async function feed(source: Readable, connection: Duplex): Promise<void> {
   for await (const chunk of source as AsyncIterable<Buffer>) {
     if (connection.destroyed) return;

@@ -12,7 +12,7 @@ import { joinSteps } from './recoverySteps';
 import type { ProductSeen } from './recoverySteps';
 import { uninstallProduct } from './uninstall';
 
-/** Looks at the product on every engine that answers. Changes nothing. */
+/** Inspects UCP on every reachable engine. Changes nothing. */
 async function seeProduct(
   ucp: UcpConnections,
   context: RunContext,
@@ -23,7 +23,7 @@ async function seeProduct(
   const { target, members } = managers;
   const { engine } = target;
   const images = await productImages(engine, (version) => repositoryFor(version, image), context);
-  // What lies on a machine that is out of the swarm is no matter of an uninstallation.
+  // Machines outside the swarm do not matter for uninstalling.
   const installed = await Promise.all(members.map((one) => lookInstalled(one.engine, context)));
   const health = await managersHealth(ucp, managers, context);
   const nodes = await listNodes(engine, context.signal);
@@ -45,8 +45,8 @@ async function seeProduct(
 const OWN = 'ucp';
 
 /**
- * Where the walk back from lost quorum stands: the swarm's, with the product's steps in their places. Asks every engine
- * of the entry; changes nothing.
+ * Reads the state of the recovery from a lost quorum: the swarm's steps, with UCP's steps inserted. Queries every
+ * configured engine, and changes nothing.
  */
 export async function readUcpRecovery(ucp: UcpConnections, context: RunContext): Promise<Recovery> {
   const swarm = await readRecovery(ucp.engines, context);
@@ -56,7 +56,7 @@ export async function readUcpRecovery(ucp: UcpConnections, context: RunContext):
 }
 
 /**
- * Takes one step, if what is seen now allows it, and says where the walk stands afterwards.
+ * Runs one step if the current state allows it, and returns the new state of the recovery.
  *
  * @throws `recovery.*`, `ucp.*`, `docker.*`
  */

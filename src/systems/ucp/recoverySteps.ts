@@ -11,11 +11,10 @@ const NO_QUORUM = { state: 'waiting', reason: 'The swarm has no quorum yet.' } a
 const SOCKET = '-v /var/run/docker.sock:/var/run/docker.sock';
 
 /**
- * The walk back of a swarm with the product's own steps in their places (docker/docs
- * ee/ucp/admin/backups-and-disaster-recovery.md, "Disaster recovery").
+ * Inserts UCP's steps into the recovery of the swarm (docker/docs ee/ucp/admin/backups-and-disaster-recovery.md,
+ * "Disaster recovery").
  *
- * @param swarm the swarm's walk
- * @param seen of the product; undefined while there is no quorum
+ * @param ucpState undefined while there is no quorum
  */
 export function joinSteps(swarm: Recovery, seen: ProductSeen | undefined): Recovery {
   const at = swarm.steps.findIndex(({ id }) => id === 'forceNewCluster') + 1;
@@ -35,7 +34,7 @@ export function joinSteps(swarm: Recovery, seen: ProductSeen | undefined): Recov
   };
 }
 
-/** Steps that another entry's backups are for can't be handed over to this one's. */
+/** Removes the handover from steps that need a swarm backup, because this cluster has only UCP backups. */
 function ofSwarm(step: RecoveryStep): RecoveryStep {
   if (step.id !== 'copyRaft' && step.id !== 'restore') return step;
   const { handover: _, ...rest } = step;
@@ -46,12 +45,12 @@ function ofSwarm(step: RecoveryStep): RecoveryStep {
   };
 }
 
-/** Whether every manager that has the product is healthy. */
+/** Whether every manager with UCP is healthy. */
 export function isWell({ health: { expected } }: ProductSeen): boolean {
   return expected.length > 0 && expected.every(({ answer }) => answer.state === 'healthy');
 }
 
-/** A controller that says itself that it is not well, or none that could. */
+/** Whether UCP is installed, and a controller reports that it is unhealthy or there is no controller to ask. */
 function isIll({ installed, health: { expected } }: ProductSeen): boolean {
   return (
     isInstalled(installed) &&
@@ -75,7 +74,7 @@ function productSummary(seen: ProductSeen): string {
     : `The health of ${nameOf(seen)} can’t be checked from here.`;
 }
 
-/** The image, for the commands beside a step. */
+/** Returns the image for the commands that a step shows. */
 function imageOf(seen: ProductSeen | undefined): string {
   const { images = [], installed } = seen ?? {};
   const exact = images.find(({ version }) => version === installed?.version);
@@ -148,7 +147,7 @@ function uninstallStep(seen: ProductSeen | undefined): RecoveryStep {
   };
 }
 
-/** Without a controller nothing says which version left its parts. */
+/** Without a controller, the version that left its parts behind is unknown. */
 function versionQuestion(seen: ProductSeen | undefined): { questions?: RecoveryQuestion[] } {
   if (seen === undefined || seen.installed.version !== undefined || isBare(seen.installed)) {
     return {};
@@ -244,11 +243,11 @@ function nodesStep(seen: ProductSeen | undefined): RecoveryStep {
   };
 }
 
-/** What is seen of the product once the swarm has a quorum; the steps are worked out from it alone. */
+/** The state of UCP once the swarm has a quorum. The steps are derived from it alone. */
 export interface ProductSeen {
-  /** The manager that steps are taken on. */
+  /** The manager on which the steps run. */
   node: string;
-  /** Id of the instance: the swarm's. */
+  /** UCP's instance ID, which is the swarm's ID. */
   instance: string;
   installed: Installed;
   /** Oldest first. */

@@ -31,10 +31,9 @@ import {
 import { versionOf } from './versions';
 
 /**
- * What has to be known before a restore: version against version, what is installed, the swarm, names and keys.
- * Changes nothing.
+ * Plans a restore: checks the versions, the installation, the swarm, certificate names and keys. Changes nothing.
  *
- * @throws `docker.*` where the main engine does not answer; `swarm.wrongNode`, `swarm.otherCluster`
+ * @throws `docker.*` if the main engine does not respond; `swarm.wrongNode`, `swarm.otherCluster`
  */
 export async function planUcpRestore(
   ucp: UcpConnections,
@@ -50,7 +49,7 @@ export async function planUcpRestore(
   };
 }
 
-/** All that a restore hangs on, and the engine that it runs on. */
+/** Reads everything that a restore depends on, and chooses the engine that it runs on. */
 async function readRestoreFacts(
   ucp: UcpConnections,
   { content, manifest, choices, payloads }: WholeRequest,
@@ -95,15 +94,15 @@ async function readRestoreFacts(
 const NEXT_AFTER_SILENCE =
   'Check the log of the engine, or raise `timeouts.silence`, then restore again.';
 
-/** Milliseconds for a look at what a restore that failed has left. */
+/** The timeout for inspecting what a failed restore left behind. */
 const LOOK = 60_000;
 
 /**
- * Restores UCP or MKE: uninstalls what is there where that was answered, then streams the archive into the product's
- * `restore`. Runs once and is never repeated by itself.
+ * Restores UCP or MKE: uninstalls the current installation if the user chose that, then streams the archive into UCP's
+ * `restore`. It is never retried.
  *
- * @throws `ucp.restoreRefused`: nothing was restored; `ucp.restoreFailed`: it failed half-way, and the message says what
- *   is there; what made the stream fail; `ucp.uninstallTimeout`, `ucp.uninstallFailed`; `ucp.busy`, `docker.*`
+ * @throws `ucp.restoreRefused`: nothing was restored; `ucp.restoreFailed`: it failed halfway, and the message says what
+ *   is installed; the stream's error; `ucp.uninstallTimeout`, `ucp.uninstallFailed`; `ucp.busy`, `docker.*`
  */
 export async function sendRestore(
   ucp: UcpConnections,
@@ -161,7 +160,7 @@ export async function sendRestore(
   }
 }
 
-/** Options of the product's `restore` (docker/docs reference/ucp/3.2/cli/restore.md and older). */
+/** Returns the options of UCP's `restore` (docker/docs reference/ucp/3.2/cli/restore.md and older). */
 export function restoreArguments(
   facts: Pick<RestoreFacts, 'answers' | 'swarm'>,
   { force, unlockKey }: { force: boolean; unlockKey: string | undefined },
@@ -184,7 +183,7 @@ export function restoreArguments(
   ];
 }
 
-/** How it was before the product was started. */
+/** The state before the restore command was started. */
 interface Before {
   target: NodeEngine;
   installed: Installed;
@@ -192,7 +191,7 @@ interface Before {
   uninstalled: boolean;
 }
 
-/** What a failure means, told by what is there now. */
+/** Turns a failure into an error that says what is installed now. */
 async function explained(
   error: unknown,
   before: Before,
@@ -228,7 +227,7 @@ async function explained(
   });
 }
 
-/** What is there now and was not before; empty where that is nothing. */
+/** Describes what exists now and did not before. Returns "" if there is nothing new. */
 async function whatIsLeft({ target, installed, inSwarm }: Before): Promise<string> {
   const signal = AbortSignal.timeout(LOOK);
   try {

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import type { Installed } from './installed';
 import type { ProductImage } from './productImages';
 
-/** A manager as its swarm knows it. */
+/** A manager as its swarm reports it. */
 export interface SwarmManager {
   name: string;
   address: string;
@@ -10,7 +10,7 @@ export interface SwarmManager {
   isUp: boolean;
 }
 
-/** Where in a swarm the engine stands that is restored on. */
+/** The role of the target engine in its swarm. */
 export type Membership =
   | { state: 'none' }
   /** Waits for its unlock key. */
@@ -21,45 +21,45 @@ export type Membership =
   | { state: 'pending'; error?: string | undefined }
   | { state: 'manager'; id: string; autolock: boolean; managers: readonly SwarmManager[] };
 
-/** All that the plan of a restore is worked out from. */
+/** Everything that the restore plan is derived from. */
 export interface RestoreFacts {
   /** Host name of the engine's machine. */
   node: string;
   backup: {
-    /** As its manifest says; undefined for a file that no vault holds. */
+    /** From the manifest; undefined for a file outside a vault. */
     version?: string | undefined;
     /** Id of the swarm it was made on. */
     instance?: string | undefined;
     /** Names in the controller's certificate; undefined where none was found. */
     sans?: readonly string[] | undefined;
-    /** Which rule of a sound backup it keeps; undefined where it keeps none. */
+    /** The vendor's rule that the backup meets; undefined if it meets none. */
     rule?: string | undefined;
   };
   /** Oldest first. */
   images: readonly ProductImage[];
-  /** Undefined for a version that is none of this product: MKE 4. */
+  /** Returns undefined for a version of another product, such as MKE 4. */
   repositoryOf: (version: string) => string | undefined;
   installed: Installed;
   swarm: Membership;
-  /** Addresses at which the engine may be reached by others, best first. */
+  /** Addresses at which other nodes may reach the engine, best first. */
   addresses: readonly string[];
-  /** Seconds until `uninstall-ucp` is given up. */
+  /** The timeout of `uninstall-ucp`, in seconds. */
   uninstallLimit: number;
   answers: Readonly<Record<string, string>>;
   accepted: ReadonlySet<string>;
-  /** The unlock key of the swarm, where it was given. Goes into no line. */
+  /** The unlock key of the swarm, if it was given. It never appears in the plan. */
   unlockKey?: string | undefined;
 }
 
-/** Id of the unlock key among the payloads. */
+/** The ID of the unlock key among the secret values. */
 export const UNLOCK_KEY = 'secret/unlockKey';
 
-/** An address or the name of an interface, as `--host-address` takes it. */
+/** Whether a text is valid for `--host-address`: an address or an interface name. */
 export function isHostAddress(text: string): boolean {
   return isIP(text) !== 0 || /^[A-Za-z0-9][A-Za-z0-9_.:@-]{0,62}$/.test(text);
 }
 
-/** A name or address, as `--san` takes it. */
+/** Whether a text is valid for `--san`: a name or an address. */
 export function isCertificateName(text: string): boolean {
   if (isIP(text) !== 0) return true;
   return text.length <= 253 && /^(\*\.)?[A-Za-z0-9_]([A-Za-z0-9_.-]*[A-Za-z0-9_])?$/.test(text);
@@ -69,30 +69,30 @@ export function isUnlockKey(text: string): boolean {
   return /^SWMKEY-1-[A-Za-z0-9+/]{40,60}={0,2}$/.test(text);
 }
 
-/** Names that were asked for besides, as they were typed. */
+/** Splits the additional certificate names that the user entered. */
 export function namesOf(answer: string | undefined): string[] {
   return [...new Set((answer ?? '').split(/[\s,]+/).filter((name) => name !== ''))];
 }
 
-/** Where the engine is to be reached by others, if that was answered. */
+/** Returns the address that the user entered for the new swarm. */
 export function hostAddress({ answers }: Pick<RestoreFacts, 'answers'>): string | undefined {
   return answers['hostAddress']?.trim() || undefined;
 }
 
-/** What `restore` of 3.2 and later takes besides, by the answer that asks for it. */
+/** Additional options of `restore` in 3.2 and later, by the key of their answer. */
 export const RESTORE_OPTIONS = {
   dataPathAddress: '--data-path-addr',
   swarmPort: '--swarm-grpc-port',
 };
 
-/** Whether it restores below the vendor's minimum of memory and disk, too. */
+/** Whether the user chose to ignore the vendor's minimum memory and disk. */
 export function forcesMinimums({ answers }: Pick<RestoreFacts, 'answers'>): boolean {
   return answers['minimums'] === 'ignore';
 }
 
-/** The unlock key among the payloads, which are base64. */
+/** Decodes the unlock key from the secret values, which are base64. */
 export function unlockKeyOf(payloads: Readonly<Record<string, string>>): string | undefined {
   const payload = payloads[UNLOCK_KEY];
-  // A file ends with a line end as a rule; a key has none.
+  // A file usually ends with a newline, which is not part of the key.
   return payload === undefined ? undefined : Buffer.from(payload, 'base64').toString('utf8').trim();
 }

@@ -7,11 +7,11 @@ import { compareVersions, isAtLeast, versionParts } from './productImages';
 import type { ProductImage } from './productImages';
 import type { RestoreFacts } from './restoreFacts';
 
-/** With which image it is restored, and what there is to say of it. */
+/** The image for a restore, and the plan lines about it. */
 interface ImageDecision {
-  /** Undefined where the plan blocks. */
+  /** Undefined if the plan has a blocker. */
   image?: ProductImage;
-  /** The product's own check of the version is overridden. */
+  /** Whether UCP's own version check is overridden. */
   force: boolean;
   lines: PlanLine[];
 }
@@ -21,12 +21,12 @@ type Facts = Pick<
   'backup' | 'images' | 'answers' | 'accepted' | 'repositoryOf' | 'installed'
 >;
 
-/** Code that a person may accept, from 3.2 on. */
+/** A blocker that the user may accept, in 3.2 and later. */
 const VERSION_DIFFERS = 'ucp.versionDiffers';
 
 /**
- * Whether an image of a version restores a backup of another: up to 3.1 the very same one, from 3.2 on a later patch
- * as well (docker/docs, ee/admin/restore/restore-ucp.md; ee/ucp/admin/backups-and-disaster-recovery.md for 3.0).
+ * Whether an image version can restore a backup version. Up to 3.1 they must be equal. From 3.2 on, a later patch works
+ * too (docker/docs, ee/admin/restore/restore-ucp.md; ee/ucp/admin/backups-and-disaster-recovery.md for 3.0).
  */
 export function restores(image: string, backup: string): boolean {
   const [a, b] = [versionParts(image), versionParts(backup)];
@@ -41,7 +41,7 @@ function goesFirst({ installed, answers }: Facts): boolean {
   return isInstalled(installed) || answers['uninstall'] !== undefined;
 }
 
-/** Works out which image restores. */
+/** Chooses the image for a restore. */
 export function decideImage(facts: Facts): ImageDecision {
   const told = facts.backup.version;
   const answered = facts.answers['version']?.trim();
@@ -53,7 +53,7 @@ export function decideImage(facts: Facts): ImageDecision {
   if (!isAtLeast(version, 2, 1)) return { force: false, lines: [tooOld(version, asks)] };
   const lines = told === undefined ? [assumed(version, asks)] : [];
   const wanted = facts.answers['image']?.trim();
-  // After an uninstallation there is no way back: only what the vendor asks for will do.
+  // Uninstalling can't be undone, so only the exact version that the vendor requires is accepted.
   const isExact = goesFirst(facts);
   const takes = ({ version: own }: ProductImage) =>
     isExact ? own === version : restores(own, version);
@@ -70,7 +70,7 @@ export function decideImage(facts: Facts): ImageDecision {
   if (takes(image)) {
     return { image, force: false, lines: [...lines, fits(facts, image, version)] };
   }
-  // Only from 3.2 on can the product be told to go on all the same.
+  // Only 3.2 and later can be forced to restore another version.
   const canForce = isAtLeast(image.version, 3, 2);
   const accepted = canForce && facts.accepted.has(VERSION_DIFFERS);
   const line = differs(facts, image, version, { canForce, accepted });
@@ -99,7 +99,10 @@ function otherProduct(version: string, questions: PlanQuestion[]): PlanLine {
   );
 }
 
-/** 2.0 restores over the installed product, and only on the node that the backup is of (docker/orca, bootstrap/restore). */
+/**
+ * UCP 2.0 restores over the existing installation, and only on the node that made the backup (docker/orca,
+ * bootstrap/restore).
+ */
 function tooOld(version: string, questions: PlanQuestion[]): PlanLine {
   return blocker(
     'ucp.restoreTooOld',
@@ -131,7 +134,7 @@ function assumed(version: string, questions: PlanQuestion[]): PlanLine {
   );
 }
 
-/** Offered where there is something to choose. */
+/** Returns a question only if there is another image to choose. */
 function imageQuestion({ images, answers }: Facts, used?: ProductImage): PlanQuestion[] {
   const value = answers['image'] ?? used?.reference;
   const others = images.filter((image) => image !== used);

@@ -16,7 +16,7 @@ import {
 import { decideImage } from './restoreImage';
 import { installedLine } from './uninstall';
 
-/** The lines of the plan, from what is known and was answered, and from nothing else. */
+/** Builds the lines of the restore plan from the facts and answers alone. */
 export function planLines(facts: RestoreFacts): PlanLine[] {
   return applying(
     ...decideImage(facts).lines,
@@ -31,7 +31,7 @@ export function planLines(facts: RestoreFacts): PlanLine[] {
   );
 }
 
-/** Why nothing of the present state can be kept; undefined where it can. */
+/** Returns why no safety backup is possible, or undefined if it is. */
 export function noSafetyBackup({ installed }: RestoreFacts): string | undefined {
   if (isBare(installed)) return 'UCP is not installed, so there is nothing to back up.';
   if (installed.version === undefined) {
@@ -88,7 +88,7 @@ function instance({ backup, swarm }: RestoreFacts): PlanLine {
   );
 }
 
-/** Addresses that the certificate of the controllers has to name and does not. */
+/** Returns the addresses that are missing from the controllers' certificate. */
 export function unnamed(facts: RestoreFacts): string[] {
   const { backup, swarm } = facts;
   if (backup.sans === undefined) return [];
@@ -156,7 +156,7 @@ function rule({ backup }: RestoreFacts): PlanLine | undefined {
   if (backup.rule === undefined) return undefined;
   const { version } = backup;
   const older = backup.rule === 'older';
-  // What it looks like is not what the manifest says.
+  // The archive's contents do not match the version in the manifest.
   if (version !== undefined && older === isAtLeast(version, 3, 2)) {
     return warning(
       'ucp.ruleDiffers',
@@ -170,7 +170,7 @@ function rule({ backup }: RestoreFacts): PlanLine | undefined {
   );
 }
 
-/** Asked for by whoever rehearses on a small machine: the product refuses there (`--force-minimums`, from 3.2 on). */
+/** UCP refuses small machines, such as those of a test cluster, without `--force-minimums` (3.2 and later). */
 function minimums(facts: RestoreFacts): PlanLine | undefined {
   const version = decideImage(facts).image?.version;
   if (version === undefined || !isAtLeast(version, 3, 2)) return undefined;

@@ -44,7 +44,7 @@ export function openInspector(): Inspector {
   return Object.assign(checker, { describe });
 }
 
-/** What the manifest records and the archive does not. */
+/** Returns the facts that are in the manifest, but not in the archive. */
 function originOf({ cluster, system, source, created, origin, label, mode, notes }: Manifest) {
   return { cluster, system, created, origin, source, label, mode, notes };
 }
@@ -110,7 +110,7 @@ function factsOf(read: ReadBackup): Fact[] {
   ];
 }
 
-/** Also of one that is whole and not sound. */
+/** Also true for a complete archive that does not meet the vendor's rule. */
 function isReadWhole(error: ErrorInfo | undefined): boolean {
   return error === undefined || error.code === 'snapshot.ucpUnsound';
 }
@@ -137,7 +137,7 @@ function verdictOn({ volumes, certificates, rule }: UcpFindings, error?: ErrorIn
   return verified(listed([sound, ruleDoubt(rule)]).join(' '));
 }
 
-/** @param isWhole all of the archive was read */
+/** @param isComplete whether all of the archive was read */
 function ruleTable({ id, entries, needed, missing }: UcpRule, isWhole: boolean): Table {
   const result = (holds: boolean, otherwise: Cell): Cell => {
     if (holds) return { text: 'Holds', tone: 'good' };
@@ -181,7 +181,7 @@ function certificatesTable(certificates: readonly UcpCertificate[], now: Date): 
   return { ...tableOf('certificate', ['Subject', 'Names', 'Expires'], rows), sortBy: 2 };
 }
 
-/** When a certificate ends, in words: never in a colour alone. */
+/** Shows a certificate's expiry as text, never by colour alone. */
 function expiryCell(notAfter: string, now: Date): Cell {
   const lines = [`${notAfter.slice(0, 19).replace('T', ' ')} UTC`];
   const state = expiryState(notAfter, now);

@@ -9,7 +9,7 @@ import { ucpErrors } from './errors';
 import { CONTROLLER } from './installed';
 
 const VOLUME = 'ucp-controller-server-certs';
-/** A file of certificates is far smaller. */
+/** Certificate files are far smaller. */
 const MAX_BYTES = 256 << 10;
 
 const controllerSchema = z.looseObject({
@@ -20,8 +20,8 @@ const swarmSchema = z.looseObject({
 });
 
 /**
- * The authorities by which the controllers are known, from what is trusted already: the entry's `apiCaFile`, the backup,
- * and the engine, over whose own connection come the file beside the controller's certificate and the swarm's root.
+ * Collects the CAs for verifying the controllers, from sources that are already trusted: `apiCaFile`, the backup, and
+ * the engines. The engines provide the controller's `ca.pem` and the swarm's root CA.
  *
  * @param facts `SnapshotReport.facts` of the backup
  * @returns PEM
@@ -49,7 +49,7 @@ export async function authorities(
 }
 
 interface AuthoritySources {
-  /** Of the entry. It may be that of a balancer before the API, so the others count besides. */
+  /** From the configuration. It may belong to a load balancer in front of the API, so the other CAs are used too. */
   apiCaFile: string | undefined;
   /** Engines of the swarm's nodes. */
   members: readonly Pick<NodeEngine, 'engine'>[];
@@ -65,7 +65,7 @@ async function caFile(path: string): Promise<string> {
   }
 }
 
-/** What lies beside the certificate of the controller, read through the engine as the volume is mounted. */
+/** Reads `ca.pem` next to the controller's certificate, through the engine, from the mounted volume. */
 async function besideController(
   engine: DockerEngine,
   { signal }: Pick<RunContext, 'signal'>,

@@ -15,17 +15,17 @@ import { versionOf } from './versions';
 
 type Facts = RestoreFacts;
 
-/** What an uninstallation does, in the words of plan and walk. */
+/** Describes the effects of uninstalling, for the restore plan and the recovery. */
 export const UNINSTALL_TELLS =
   'uninstall-ucp removes the containers and volumes of UCP on every node of the swarm: users, teams, grants, ' +
   'settings, certificates and Kubernetes with everything in it. Swarm services and other workloads are kept.';
 
-/** The version whose image uninstalls: of what is installed, else of what will be restored. */
+/** Returns the version of the image that uninstalls: the installed version, or else the one to be restored. */
 export function uninstallVersion(facts: Facts): string | undefined {
   return facts.installed.version ?? decideImage(facts).image?.version;
 }
 
-/** Whether the person said that what is installed goes first. */
+/** Whether the user chose to uninstall UCP first. */
 export function isUninstallChosen(facts: Facts): boolean {
   const { installed, swarm, answers } = facts;
   const version = uninstallVersion(facts);
@@ -33,12 +33,12 @@ export function isUninstallChosen(facts: Facts): boolean {
   return can && answers['uninstall'] === version;
 }
 
-/** Whether the files of a network plug-in of one's own stay (`--unmanaged-cni`). */
+/** Whether the files of a custom network plug-in are kept (`--unmanaged-cni`). */
 export function keepsNetworkPlugin({ answers }: Pick<Facts, 'answers'>): boolean {
   return answers['networkPlugin'] === 'own';
 }
 
-/** Its uninstallation empties /etc/cni, unless it is told (docs.mirantis.com/mke/3.5/cli-ref/mke-cli-uninstall.html). */
+/** Uninstalling empties /etc/cni by default (docs.mirantis.com/mke/3.5/cli-ref/mke-cli-uninstall.html). */
 function networkPluginQuestion(version: string, { answers }: Facts): PlanQuestion[] {
   if (!isAtLeast(version, 3, 5)) return [];
   return [
@@ -54,7 +54,7 @@ function networkPluginQuestion(version: string, { answers }: Facts): PlanQuestio
   ];
 }
 
-/** What is still there of the product. */
+/** Returns the plan line about the existing installation. */
 export function installedLine(facts: Facts): PlanLine {
   const { installed, images, repositoryOf, uninstallLimit, swarm } = facts;
   if (isBare(installed)) {
@@ -108,18 +108,18 @@ export function installedLine(facts: Facts): PlanLine {
   );
 }
 
-/** What the product prints when its own wait of about two minutes is over (Mirantis/launchpad, uninstall_mke.go). */
+/** UCP prints this after its own timeout of about two minutes (Mirantis/launchpad, uninstall_mke.go). */
 const TOOK_TOO_LONG = /uninstalling (ucp|mke) took too long/i;
 
 interface Uninstallation {
   target: NodeEngine;
-  /** Engines of the swarm's nodes that answer: they are looked at afterwards. */
+  /** The reachable engines of the swarm. They are checked for leftovers afterwards. */
   members: readonly NodeEngine[];
-  /** Version whose image uninstalls. */
+  /** The version of the image that uninstalls. */
   version: string;
-  /** Id of the instance: the swarm's. */
+  /** UCP's instance ID, which is the swarm's ID. */
   instance: string;
-  /** The network plug-in is the user's own, and its files stay. */
+  /** Keeps the files of a custom network plug-in. */
   keepsNetworkPlugin?: boolean;
 }
 
@@ -128,10 +128,10 @@ export function uninstallArguments(instance: string, keepsNetworkPlugin = false)
 }
 
 /**
- * Removes the product from the whole swarm with its own `uninstall-ucp`. Asked for and confirmed before.
+ * Removes UCP from the whole swarm with `uninstall-ucp`. The user must have confirmed this.
  *
- * @throws `ucp.uninstallTimeout` when it is not done within `timeouts.uninstall` or gives up by itself;
- *   `ucp.uninstallFailed`; `core.cancelled`, which says that parts may be left; `ucp.imageMissing`, `ucp.busy`, `docker.*`
+ * @throws `ucp.uninstallTimeout` after `timeouts.uninstall` or UCP's own timeout; `ucp.uninstallFailed`;
+ *   `core.cancelled`, which says that parts may remain; `ucp.imageMissing`, `ucp.busy`, `docker.*`
  */
 export async function uninstallProduct(
   ucp: UcpConnections,
@@ -156,7 +156,7 @@ export async function uninstallProduct(
         ...(isAtLeast(version, 3, 3) && { binds: ['/var/log:/var/log'] }),
         secrets: [],
         purpose: `uninstall ${name}`,
-        // Its own limit is the one that counts.
+        // Longer than `timeouts.uninstall`, so that the latter applies first.
         silence: timeouts.uninstall + 60,
       },
       { ...context, signal },

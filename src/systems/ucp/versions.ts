@@ -5,9 +5,9 @@ import { ucpErrors } from './errors';
 import { vendorRepository } from './productImages';
 import { counted } from '../../text/figures';
 
-/** A version of UCP or MKE, and what follows from it for its command line. */
+/** A version of UCP or MKE, and how its commands behave. */
 export interface UcpVersion {
-  /** As the controller's label says: `3.2.5`. */
+  /** From the controller's label: `3.2.5`. */
   text: string;
   major: number;
   minor: number;
@@ -15,29 +15,29 @@ export interface UcpVersion {
   title: string;
   /** Repository of its image. */
   repository: string;
-  /** With its tag. */
+  /** The image, with its tag. */
   image: string;
-  /** Its `backup` asks for `--id`, which later ones do not know. */
+  /** `backup` requires `--id`, which later versions do not accept. */
   takesId: boolean;
-  /** Its `backup` stops the product's containers on that manager meanwhile. */
+  /** `backup` stops UCP's containers on that manager while it runs. */
   stops: boolean;
-  /** Its `backup` asks for one of `--passphrase` and `--no-passphrase`; backups over the HTTP API are there as well. */
+  /** `backup` requires `--passphrase` or `--no-passphrase`. These versions also have backups over the HTTP API. */
   choosesPassphrase: boolean;
-  /** Fewest characters of a passphrase. */
+  /** The minimum length of a passphrase. */
   passphraseLength: number;
-  /** Which rule of a sound backup holds for it. */
+  /** The vendor's rule for valid backups of this version. */
   rule: UcpRule['id'];
-  /** False for a version that nobody has described when this was written. */
+  /** False for versions that had no documentation when this was written. */
   described: boolean;
 }
 
 /**
- * What is known of a version: docker/docs datacenter/ucp/2.1 and 2.2 reference/cli/backup.md, reference/ucp/3.0 to 3.2
- * cli/backup.md, docs.mirantis.com/mke/3.8/cli-ref/mke-cli-backup.html.
+ * Returns the properties of a version. Sources: docker/docs datacenter/ucp/2.1 and 2.2 reference/cli/backup.md,
+ * reference/ucp/3.0 to 3.2 cli/backup.md, docs.mirantis.com/mke/3.8/cli-ref/mke-cli-backup.html.
  *
- * @param text as the controller's label `com.docker.ucp.version` says
- * @param image repository of its image, where it is another than the vendor's
- * @throws `ucp.otherProduct` for MKE 4 and later, `ucp.tooOld` before 2.0, `ucp.unknownVersion` for what is no version
+ * @param text the value of the controller's label `com.docker.ucp.version`
+ * @param image the image repository, if it is not the vendor's
+ * @throws `ucp.otherProduct` for MKE 4 and later, `ucp.tooOld` before 2.0, `ucp.unknownVersion` for an invalid version
  */
 export function versionOf(text: string, image?: string): UcpVersion {
   const [, majorText = '', minorText = '', patch = '0'] =
@@ -77,9 +77,9 @@ export function versionOf(text: string, image?: string): UcpVersion {
 }
 
 /**
- * Options of the product's `backup`, which writes the archive to standard output.
+ * Returns the options of UCP's `backup`, which writes the archive to standard output.
  *
- * @param instance id of the instance: the swarm's
+ * @param instance UCP's instance ID, which is the swarm's ID
  * @throws `ucp.passphraseTooShort`, before anything runs
  */
 export function backupArguments(

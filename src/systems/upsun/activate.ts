@@ -5,18 +5,21 @@ import { isActive, isBusy, readOffering } from './environments';
 import { upsunErrors } from './errors';
 import type { Environment } from './wire';
 
-/** What makes an environment active again, by its state: the answer that agrees to it is called as the operation. */
+/**
+ * The operation that makes an environment active again, by its state. The plan's answer that allows it has the
+ * operation's name.
+ */
 export const WAKES: Readonly<Record<string, { operation: string; noun: string }>> = {
   inactive: { operation: 'activate', noun: 'activation' },
   paused: { operation: 'resume', noun: 'resumption' },
 };
 
 /**
- * The environment, active and free: activated or resumed first where the person agreed to that, and waited for where another
- * activity runs on it.
+ * Returns the environment once it is active and idle. Activates or resumes it if the user agreed, and waits for any
+ * running activity.
  *
  * @param answers `activate: yes`, `resume: yes`
- * @throws `upsun.inactive`, `upsun.silent`, what following an activity throws
+ * @throws `upsun.inactive`, `upsun.silent`, and the errors of `runActivity`
  */
 export async function readyEnvironment(
   api: UpsunApi,
@@ -39,7 +42,7 @@ export async function readyEnvironment(
     await carryOut(api, context, {
       what: `the ${noun} of ${id}`,
       path: href === undefined ? own : api.path(href),
-      // Resuming takes none.
+      // Resuming takes no body.
       ...(operation === 'activate' && { body: {} }),
       type: `environment.${operation}`,
       environment: id,

@@ -9,30 +9,30 @@ import type { UpsunApi } from './api';
 import { upsunErrors } from './errors';
 import type { UpsunActivity } from './wire';
 
-/** Something that the platform is to do. */
+/** A request that starts an activity on the platform. */
 interface ActivityRequest {
   /** For messages: "the backup of main". */
   what: string;
   /** Default: POST. */
   method?: 'DELETE';
-  /** At our own address. */
+  /** Relative to the configured API address. */
   path: string;
   body?: unknown;
-  /** Type of the activity that does it, to find it where the answer is lost or does not name it. */
+  /** The type of the activity, to find it if the response is lost or does not name it. */
   type: string;
-  /** Whose list of activities it is in; the whole project's without it. */
+  /** The environment whose activities are searched. Default: the whole project. */
   environment?: string;
-  /** The environment that its activity names, to be told from others in that list. */
+  /** The environment that the activity must name, to distinguish it from others in the list. */
   about?: string;
 }
 
-/** So many of the newest are known beforehand. */
+/** How many of the newest activities are listed before the request, to recognize a new one. */
 const KNOWN = 20;
-/** Milliseconds in which an activity that was just begun may not be known yet. */
+/** How long a new activity may be unknown to the API. */
 const UNKNOWN_FOR = 60_000;
-/** Milliseconds for asking the platform to stop; a cancelled run is ended by force after ten seconds. */
+/** The timeout for the cancel request. A cancelled run is killed after ten seconds. */
 const STOP_WITHIN = 5000;
-/** Of its log, in the message of a failure. */
+/** How many log lines an error message includes. */
 const LAST_LINES = 5;
 const WORDS: Readonly<Record<string, string>> = {
   pending: 'queued',
@@ -42,9 +42,9 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Requests an activity, and follows it to its end: that the platform accepts the request (202) is no success yet.
+ * Requests an activity, and waits until it ends. An accepted request (202) does not mean success.
  *
- * @throws `upsun.noActivity`, what `followActivities` throws, and the refusals of the API
+ * @throws `upsun.noActivity`, the errors of `followActivities`, and the API's errors
  */
 export async function carryOut(
   api: UpsunApi,
@@ -70,9 +70,9 @@ export async function carryOut(
 }
 
 /**
- * Follows activities to their end, with their logs. Cancelling asks the platform to stop, if it offers that.
+ * Waits until activities end, and streams their logs. Cancelling asks the platform to stop, if it allows that.
  *
- * @returns them as they ended, all with success
+ * @returns the finished activities, all successful
  * @throws `upsun.activityFailed`, `upsun.activityCancelled`, `upsun.staged`, `upsun.silent`; `core.cancelled`, which
  *   says whether the platform continues
  */
@@ -81,7 +81,7 @@ export async function followActivities(
   task: PlatformTask,
   activities: readonly UpsunActivity[],
 ): Promise<UpsunActivity[]> {
-  // What the person asked for comes before what integrations make of it, as in the vendor's command line.
+  // The requested activity comes before those of integrations, as in the vendor's command line.
   const isSide = ({ type }: UpsunActivity) => type.startsWith('integration.');
   const ordered = [...activities.filter((a) => !isSide(a)), ...activities.filter(isSide)];
   const ended: UpsunActivity[] = [];
@@ -146,7 +146,7 @@ async function followActivity(api: UpsunApi, task: PlatformTask, started: UpsunA
   }
 }
 
-/** All is over with it, well or not. */
+/** Whether the activity has ended, successfully or not. */
 function isOver({ state, completion_percent: percent, result }: UpsunActivity): boolean {
   if (['complete', 'cancelled', 'staged'].includes(state)) return true;
   return (percent ?? 0) >= 100 && result !== undefined;
@@ -172,7 +172,7 @@ function judged(activity: UpsunActivity, what: string, log: readonly string[]): 
   );
 }
 
-/** Asks the platform to stop an activity, and returns the cancellation that says how that went. */
+/** Asks the platform to stop an activity, and returns a cancellation error that describes the result. */
 async function stop(api: UpsunApi, { what, context }: PlatformTask, { id, _links }: UpsunActivity) {
   const href = _links['#cancel'];
   let why = 'It can’t be stopped on the platform, which will finish it.';

@@ -6,58 +6,58 @@ import type { UpsunApi } from './api';
 import { withoutQuery } from './links';
 import { logLineSchema } from './wire';
 
-/** How patiently a log is read. Milliseconds. */
+/** The times for reading a log, in milliseconds. */
 export interface LogPatience {
-  /** A log may not be there yet when its activity is. */
+  /** How long to wait for a log that does not exist yet. */
   missing: number;
-  /** Before it is asked for again. */
+  /** The delay before the log is requested again. */
   pause: number;
-  /** After the activity is over, until the seal is read. */
+  /** How long to wait for the log's seal after the activity has ended. */
   rest: number;
 }
 
 export const LOG_PATIENCE: LogPatience = { missing: 120_000, pause: 500, rest: 5000 };
-/** Seconds after which the platform ends an answer in which nothing comes; below our own `timeouts.idle`. */
+/** The platform ends an idle response after this time. It is kept below `timeouts.idle`. */
 const LONGEST_DELAY = 20;
-/** Characters of a line that has no end. */
+/** The maximum length of a line without a line break. */
 const LONGEST_LINE = 1 << 20;
-/** Characters of a log: far more than anybody reads. */
+/** Far more than anybody reads. */
 const LONGEST_LOG = 16 << 20;
-/** Bytes of one response, with all that is repeated or no message. */
+/** The maximum size of one response, including repeated lines and lines without a message. */
 const LONGEST_RESPONSE = 64 << 20;
 
-/** Turns pieces of a log into its lines, each once however often it is read. */
+/** Parses chunks of a log into messages, and returns each only once, even if the log is read again. */
 export class LogReader {
   readonly #seen = new Set<string>();
   #sealed = false;
-  /** Lines of this reading that had no id, and of all before. */
+  /** The number of lines without an ID in this read, and in earlier reads. */
   #unnamed = 0;
   #unnamedBefore = 0;
   #rest = '';
-  /** Characters of its lines, each counted once. */
+  /** The total length of the distinct lines. */
   #length = 0;
 
-  /** The platform has said that nothing more comes. */
+  /** Whether the platform has marked the log as complete. */
   isSealed(): boolean {
     return this.#sealed;
   }
 
-  /** More than anybody reads has come: the rest is left out. */
+  /** Whether the log is too long. The rest is then left out. */
   isFull(): boolean {
     return this.#length > LONGEST_LOG;
   }
 
-  /** The log is read again from its beginning. */
+  /** Call this before the log is read again from its start. */
   again(): void {
     this.#rest = '';
     this.#unnamedBefore = Math.max(this.#unnamedBefore, this.#unnamed);
     this.#unnamed = 0;
   }
 
-  /** @returns messages that are new; they may be parts of a line, as the platform cuts them */
+  /** @returns the new messages; the platform may split one line into several */
   push(text: string): string[] {
     const end = text.lastIndexOf('\n');
-    // Only complete lines are put together: a long one comes in many pieces.
+    // Only complete lines are joined, because a long line arrives in many chunks.
     if (end < 0) {
       if (this.#rest.length < LONGEST_LINE) this.#rest += text;
       return [];
@@ -69,7 +69,7 @@ export class LogReader {
 
   #read(line: string): string[] {
     if (line.trim() === '') return [];
-    // A line that is cut off, or not of a log, has nothing to show.
+    // Lines that are truncated or are not log lines are ignored.
     const { _id: id, seal, data } = parseJson(line, logLineSchema) ?? {};
     if (seal === true) this.#sealed = true;
     const message = data?.message;
@@ -84,13 +84,13 @@ export class LogReader {
 }
 
 /**
- * Reads the log of an activity until it is sealed: again where it ends before, from its beginning, without repeating
- * what was told. Never fails for the log's sake: it is only told.
+ * Reads the log of an activity until it is sealed. If the response ends early, reads it again from the start without
+ * repeating messages. Problems with the log never cause a failure, because it is only informational.
  *
- * @param href the activity's link
- * @param told each message; may hold several lines
- * @param idle seconds: the longest silence the connection bears
- * @param signal ends it, without an error
+ * @param href the activity's log link
+ * @param onMessage called for each message, which may have several lines
+ * @param idle the idle timeout of the connection, in seconds
+ * @param signal ends reading, without an error
  */
 export async function readLog(
   api: UpsunApi,
@@ -113,7 +113,7 @@ export async function readLog(
     } catch (error) {
       if (isCancellation(error)) return;
       const isEarly = isStatus(error, 404) && Date.now() - begun < patience.missing;
-      // What else is refused stays refused; what was lost on the way is read again.
+      // Give up after other refusals, but retry after a lost connection.
       if (!isEarly && isRefusal(error) && !isThere) return;
     }
     if (isTooLong) told('The log is too long: the rest is not shown here.');

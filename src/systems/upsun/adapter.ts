@@ -21,7 +21,7 @@ import { UpsunRetention } from './retention';
 import { removeUpsunRehearsal, upsunRehearsal } from './scratch';
 import type { Project } from './wire';
 
-/** Upsun and Platform.sh: backups of a project's environments, over the REST API. */
+/** Creates the adapter for Upsun and Platform.sh: backups of a project's environments, over the REST API. */
 export const createUpsunAdapter = (
   cluster: ConnectedCluster,
   _env: Readonly<Record<string, string | undefined>>,
@@ -40,7 +40,7 @@ export const createUpsunAdapter = (
   };
 };
 
-/** Backups of a project's environments, on the platform's side. */
+/** The backups of a project's environments, which are stored on the platform. */
 function hostedBackups(upsun: UpsunConnections): HostedBackups {
   return {
     list: (context) => listBackups(upsun, context),
@@ -54,10 +54,12 @@ function hostedBackups(upsun: UpsunConnections): HostedBackups {
   };
 }
 
-/** Codes of a project that is of no use (`Project.status.code`; the description lists none, `OrganizationProject` does). */
+/**
+ * Status codes of an unusable project (`Project.status.code`). The API specification lists codes only for
+ * `OrganizationProject`.
+ */
 const UNWELL = /suspend|fail|delet/i;
 
-/** How the project is. */
 async function upsunStatus(
   upsun: UpsunConnections,
   { signal }: RunContext,
@@ -86,7 +88,7 @@ function unwell({ status, subscription }: Project): string | undefined {
   return subscription?.suspended === true ? "The project's subscription is suspended." : undefined;
 }
 
-/** What there is of it, counted; backups only where every environment could be asked. */
+/** Counts environments and backups. Backups are counted only if every environment could be queried. */
 async function upsunInventory(upsun: UpsunConnections, context: RunContext): Promise<Inventory> {
   const { environments, backups, failures } = await readHoldings(upsun, context);
   let count = 0;

@@ -35,9 +35,9 @@ const LOST = /^(http\.(timeout|reset|cut|stalled)|upsun\.(apiFailed|notApi))$/;
 export interface UpsunTarget {
   api: HttpSettings;
   auth: HttpSettings;
-  /** The API token; only the address of `auth` ever gets it. */
+  /** The API token. It is sent only to the `auth` address. */
   token: string;
-  /** Undefined while one is still being chosen. */
+  /** Undefined while the user is still choosing a project. */
   project: string | undefined;
   /** Name of the cluster, for messages. */
   cluster: string;
@@ -45,7 +45,7 @@ export interface UpsunTarget {
   timeouts: { idle: number; silence: number };
 }
 
-/** Which activities are asked for; of the whole project, or of one environment. */
+/** Selects activities of the whole project, or of one environment. */
 export interface ActivityFilter {
   environment?: string;
   types: readonly string[];
@@ -53,7 +53,7 @@ export interface ActivityFilter {
   count?: number;
 }
 
-/** The calls of the REST API that backups need. Links lead nowhere but to the configured address. */
+/** Client for the REST API calls that backups need. Links are always followed at the configured address. */
 export class UpsunApi {
   readonly where: string;
   readonly timeouts: UpsunTarget['timeouts'];
@@ -92,7 +92,7 @@ export class UpsunApi {
     });
   }
 
-  /** Id of the project; empty while none is chosen. */
+  /** The ID of the project; empty while none is chosen. */
   get projectId(): string {
     return this.target.project ?? '';
   }
@@ -102,7 +102,7 @@ export class UpsunApi {
     return this.project + pathOf('environments', id);
   }
 
-  /** A link's path at our own address. */
+  /** Converts a link to a path at the configured address. */
   path(href: string): string {
     return rebased(href, this.target.api.pathPrefix);
   }
@@ -116,7 +116,7 @@ export class UpsunApi {
     return this.#json.get({ path, purpose, signal }, schema);
   }
 
-  /** Asks for something once. Returns the activities that the response names. */
+  /** Sends a request without retrying. Returns the activities that the response names. */
   async send(
     method: 'POST' | 'PATCH' | 'DELETE',
     path: string,
@@ -141,7 +141,7 @@ export class UpsunApi {
     return this.get(path, capabilitiesSchema, 'list what the project supports', signal);
   }
 
-  /** How many backups are kept. */
+  /** Reads the project's settings, with the limits for backups. */
   readKept(signal: AbortSignal): Promise<Kept> {
     const path = `${this.project}/settings`;
     return this.get(path, keptSchema, "show the project's settings", signal);
@@ -161,7 +161,7 @@ export class UpsunApi {
     return this.get(path, backupsSchema, `list the backups of ${environment}`, signal);
   }
 
-  /** @returns undefined where there is none of that id */
+  /** @returns undefined if there is no backup with this ID */
   backup(environment: string, id: string, signal: AbortSignal): Promise<UpsunBackup | undefined> {
     const path = this.environment(environment) + pathOf('backups', id);
     return this.get(path, backupSchema, `show the backup ${id}`, signal).catch(ifNotFound);
@@ -185,7 +185,7 @@ export class UpsunApi {
     return this.get(path, activitySchema, `show the activity ${id}`, signal);
   }
 
-  /** Work of the platform. @param what for messages: "the backup of main" */
+  /** Creates a task that follows work on the platform. @param subject for messages: "the backup of main" */
   task(what: string, context: RunContext, other?: Partial<Platform>): PlatformTask {
     const platform: Platform = {
       name: 'the platform',
@@ -195,7 +195,7 @@ export class UpsunApi {
       isRefusal: (error) => !hasCode(error, LOST),
       // An activity may be listed a moment later.
       search: { looks: 7, patient: false },
-      // The vendor's command line looks every three seconds.
+      // The vendor's command line polls every three seconds.
       pauses: { first: 250, longest: 4000 },
       silence: this.timeouts.silence * 1000,
       silent: upsunErrors.silent,

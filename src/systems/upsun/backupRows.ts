@@ -3,7 +3,7 @@ import type { HostedBackup } from '../../core/model';
 import { atText } from './times';
 import type { Environment, UpsunActivity, UpsunBackup } from './wire';
 
-/** A backup is kept but can't be used any more. */
+/** Statuses of a backup that is still listed, but can't be used. */
 const DELETING = ['DELETING', 'DELETED'];
 const SHOWN = new Set([
   ...['id', 'created_at', 'status', 'environment', 'automated', 'restorable', '_links'],
@@ -11,7 +11,7 @@ const SHOWN = new Set([
   ...['deployment', 'updated_at', 'attributes'],
 ]);
 
-/** Whether a backup can be restored now; else why not. */
+/** Returns true if a backup can be restored now, otherwise the reason. */
 export function restorable({ status, restorable: can }: UpsunBackup): true | string {
   if (status !== undefined && DELETING.includes(status)) return 'It is being deleted.';
   if (can === false) return 'The platform reports that it can’t be restored.';
@@ -19,16 +19,16 @@ export function restorable({ status, restorable: can }: UpsunBackup): true | str
   return true;
 }
 
-/** A backup that is there for good: neither going nor of no use. */
+/** Whether a backup is neither deleted nor being deleted. */
 export function isKept({ status }: UpsunBackup): boolean {
   return status === undefined || !DELETING.includes(status);
 }
 
 /**
- * A backup as the platform tells it, in the words of all systems; all of its metadata is in it.
+ * Converts a backup from the API to the common form, with all of its metadata.
  *
- * @param environment the one it was listed in
- * @param running a restore of it that is under way
+ * @param environment the environment that lists it
+ * @param running a restore of this backup that is in progress
  */
 export function backupRow(
   backup: UpsunBackup,
@@ -62,7 +62,7 @@ function facts(
   { id, type, title }: Partial<Pick<Environment, 'type' | 'title'>> & { id: string },
 ): HostedBackup['facts'] {
   const { size_of_volumes: volumes, size_used: used, index, attributes = {} } = backup;
-  // Neither the description nor the documentation states a unit: it is told as it comes.
+  // Neither the API specification nor the documentation states a unit, so the number is shown as it is.
   const size = (count: number | undefined) =>
     count === undefined ? 'not reported' : `${count} (the platform reports no unit)`;
   const rows: (readonly [string, string | undefined])[] = [
@@ -81,7 +81,7 @@ function facts(
     ...Object.entries(attributes).map(
       ([name, value]) => [`Attribute ${name}`, plain(value)] as const,
     ),
-    // What a later version of the platform says besides.
+    // Fields that a later version of the platform may add.
     ...Object.entries(backup)
       .filter(([name, value]) => !SHOWN.has(name) && value !== null && value !== undefined)
       .map(([name, value]) => [name, plain(value)] as const),
@@ -105,7 +105,7 @@ function plain(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** A backup that is being made, as far as its activity tells of it. */
+/** Builds an entry for a backup in progress, from its activity. */
 export function runningRow(activity: UpsunActivity): HostedBackup {
   const { id, state, payload, environments = [], completion_percent: percent } = activity;
   const [group] = environments;
@@ -126,14 +126,14 @@ export function runningRow(activity: UpsunActivity): HostedBackup {
   };
 }
 
-/** Newest first; those without a time last. */
+/** Sorts newest first, and backups without a time last. */
 export function newestFirst(backups: readonly HostedBackup[]): HostedBackup[] {
   const time = ({ created }: HostedBackup) =>
     created === undefined ? 0 : Date.parse(created) || 0;
   return [...backups].sort((a, b) => time(b) - time(a));
 }
 
-/** Milliseconds since 1970; 0 if the platform does not say. */
+/** Returns the creation time in milliseconds since 1970, or 0 if it is not reported. */
 export function madeAt({ created_at: created }: UpsunBackup): number {
   return Date.parse(created ?? '') || 0;
 }

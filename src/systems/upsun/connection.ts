@@ -6,7 +6,7 @@ import { UpsunApi } from './api';
 import { upsunConnectionSchema } from './definition';
 import { upsunErrors } from './errors';
 
-/** While *Add Cluster* still asks, there is no project yet. */
+/** During *Add Cluster*, there is no project yet. */
 const partialSchema = upsunConnectionSchema.partial({ project: true, token: true });
 
 /** One project's connection: opened when first used, shared by all parts of the adapter. */

@@ -26,9 +26,9 @@ import type { Environment, Kept, UpsunActivity, UpsunBackup } from './wire';
 export const CONSISTENT = 'consistent';
 
 /**
- * What a backup would do: which environment, what stops, and which older backup goes for it.
+ * Plans a backup: which environment, whether its site pauses, and which older backup is deleted.
  *
- * @throws `upsun.unknownEnvironment`, what the API says
+ * @throws `upsun.unknownEnvironment`, and the API's errors
  */
 export async function planUpsunBackup(
   upsun: UpsunConnections,
@@ -38,7 +38,7 @@ export async function planUpsunBackup(
   const { signal } = context;
   const api = await upsun.api();
   const kept = keptIn(api, signal);
-  // Waited for later: until then its failure is not lost, only not told.
+  // It is awaited later. This prevents an unhandled rejection until then.
   kept.catch(() => undefined);
   const all = await api.environments(signal);
   const listed = environmentOf(all, request.on, upsun.connection.environments);
@@ -71,12 +71,12 @@ export async function planUpsunBackup(
   };
 }
 
-/** The settings; undefined where they can't be read, which is told as a limit that is not known. */
+/** Reads the project's settings, or returns undefined on failure. The plan then reports an unknown limit. */
 export function keptIn(api: UpsunApi, signal: AbortSignal): Promise<Kept | undefined> {
   return api.readKept(signal).catch(unlessCancelled(() => undefined));
 }
 
-/** What the site sees of it. */
+/** Returns the plan line about the effect on the site. */
 function modeLine(mode: string, { id }: Pick<Environment, 'id'>): PlanLine {
   return mode === CONSISTENT
     ? warning(
@@ -91,14 +91,14 @@ function modeLine(mode: string, { id }: Pick<Environment, 'id'>): PlanLine {
       );
 }
 
-/** A backup that was just made may not be listed yet. Milliseconds. */
+/** A new backup may not be listed yet, so it is polled. */
 const LOOKS = 6;
 const PAUSE = 500;
 
 /**
- * Has the platform back up an environment, activated first where the person agreed to that, and follows it to its end.
+ * Backs up an environment, and waits until the backup ends. Activates the environment first if the user agreed.
  *
- * @throws `upsun.inactive`, `upsun.notOffered`, what `carryOut` throws
+ * @throws `upsun.inactive`, `upsun.notOffered`, and the errors of `runActivity`
  */
 export async function createUpsunBackup(
   upsun: UpsunConnections,
@@ -137,7 +137,7 @@ export async function createUpsunBackup(
   return backupRow(made, environment);
 }
 
-/** The new backup: its activity names it. */
+/** Reads the new backup, which its activity names. */
 async function readMade(
   api: UpsunApi,
   environment: string,
@@ -160,7 +160,7 @@ async function readMade(
   });
 }
 
-/** Where the activity names none: the newest that was made by hand since. */
+/** Finds the newest manual backup since a time. Used if the activity names no backup. */
 function newestSince(backups: readonly UpsunBackup[], since: string): UpsunBackup | undefined {
   const from = Date.parse(since) || 0;
   return backups

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import type { SetupQuestion, SystemDefinition } from '../../core/ports';
 
-/** What *Add Cluster* asks about Upsun: a token, then project and environments from lists. */
+/** The questions of *Add Cluster* for Upsun: a token, then the project and environments from lists. */
 const upsunSetup: readonly SetupQuestion[] = [
   {
     kind: 'choice',
@@ -94,7 +94,7 @@ const seconds = z.number().positive().max(86_400);
 const text = z.string().min(1);
 const address = z.url({ protocol: /^https?$/ });
 
-/** How a project on Upsun is reached: its entry in cluster-backup.jsonc besides the common fields. */
+/** The fields of an Upsun project in cluster-backup.jsonc, besides the common ones. */
 export const upsunConnectionSchema = z.object({
   token: secretReferenceSchema.describe(
     'API token, as a reference, e.g. `{"env": "UPSUN_CLI_TOKEN"}`.',
@@ -138,7 +138,7 @@ export const upsunConnectionSchema = z.object({
     .describe('Time limits.'),
 });
 
-/** Upsun and Platform.sh, as far as they are known without talking to them: a cluster is a project. */
+/** The definition of the cluster type Upsun and Platform.sh. A cluster is a project. */
 export const upsun: SystemDefinition = {
   id: 'upsun',
   title: 'Upsun / Platform.sh',
@@ -183,7 +183,7 @@ export const upsun: SystemDefinition = {
     takenOn: { kind: 'environment', title: 'Environment', modes: ['consistent', 'live'] },
   },
   setup: upsunSetup,
-  // Whoever gives out access tokens gets the API token; the API gets only what it gave out.
+  // The auth server gets the API token. The API gets only the access tokens from that server.
   secretBinding: (connection) => {
     const { authAddress, apiAddress } = upsunConnectionSchema.parse(connection);
     const [auth, api] = [new URL(authAddress).origin, new URL(apiAddress).origin];

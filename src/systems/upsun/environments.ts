@@ -3,13 +3,13 @@ import type { UpsunApi } from './api';
 import { upsunErrors } from './errors';
 import type { Environment } from './wire';
 
-/** Milliseconds before an environment that does not offer a backup is read again. */
+/** The delay before an environment that does not offer a backup is read again. */
 const REREAD_AFTER = 300;
 
 /**
- * The environments that are shown: those that the entry names, or all.
+ * Selects the environments to show: the configured ones, or all.
  *
- * @returns `warnings`: about those that are named, but do not exist
+ * @returns `warnings`: about configured environments that do not exist
  */
 export function shownOf(
   all: readonly Environment[],
@@ -25,7 +25,7 @@ export function shownOf(
   return { shown, warnings };
 }
 
-/** The one that is backed up when nothing is said: the main one, else production, else the first. */
+/** Returns the environment that is backed up by default: the main one, else production, else the first. */
 function defaultOf(shown: readonly Environment[]): Environment | undefined {
   return (
     shown.find(({ is_main: isMain }) => isMain === true) ??
@@ -52,29 +52,29 @@ export function environmentOf(
   });
 }
 
-/** `dirty` is the platform's word for an active one on which an activity runs. */
+/** The platform reports `dirty` for an active environment with a running activity. */
 export function isActive({ status }: Environment): boolean {
   return status === 'active' || status === 'dirty';
 }
 
-/** Something is being done to it: the platform offers no backup until that is over. */
+/** Whether an activity is running. The platform offers no backup until it ends. */
 export function isBusy({ status, is_dirty: isDirty }: Environment): boolean {
   return status === 'dirty' || isDirty === true;
 }
 
-/** What the platform offers to do with it now; a link that is missing may not be followed. */
+/** Whether the platform offers an operation now. An operation without a link is not allowed. */
 export function offers(environment: Environment, operation: string): boolean {
   return environment._links[`#${operation}`] !== undefined;
 }
 
-/** Whether the platform offers no backup of it, although it is active and idle. */
+/** Whether the platform offers no backup, although the environment is active and idle. */
 export function lacksOffer(environment: Environment): boolean {
   return isActive(environment) && !isBusy(environment) && !offers(environment, 'backup');
 }
 
 /**
- * The environment as it is now, read again once where it offers no backup though nothing is in the way: the vendor's
- * own command line does the same, since what is offered follows a moment later.
+ * Reads an environment, and reads it once more if it is active and idle but offers no backup. The links appear a moment
+ * later; the vendor's command line does the same.
  */
 export async function readOffering(
   api: UpsunApi,
@@ -87,7 +87,7 @@ export async function readOffering(
   return api.readEnvironment(id, signal);
 }
 
-/** In a few words: "production, active". */
+/** Returns a short description: "production, active". */
 export function described({ type, status, title, id, name }: Environment): string {
   const called = title ?? name ?? id;
   const words = [

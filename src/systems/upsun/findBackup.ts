@@ -15,7 +15,7 @@ export interface FoundBackup {
 }
 
 /**
- * A backup by its id, in the environment that is named, or in any that is shown.
+ * Finds a backup by its ID, in the given environment or in all shown environments.
  *
  * @throws `upsun.unknownBackup`
  */

@@ -15,20 +15,21 @@ import {
   referencesSchema,
 } from './wire';
 
-/** What a page may hold at most, after the vendor's description. */
+/** The maximum page size, according to the API specification. */
 const PAGE = 'page%5Bsize%5D=100';
-/** An answer whose pages never end is none. */
+/** Protects against endless pagination. */
 const MOST_PAGES = 200;
-/** Characters of all responses for one list, and milliseconds. */
+/** The limits for all responses of one list together. */
 const LONGEST_LIST = 64 << 20;
 const LIST_TIME = 300_000;
 
 type ListApi = Pick<UpsunApi, 'where' | 'path' | 'get'>;
 
 /**
- * What *Add Cluster* offers: organisations, projects of one or of the user, environments of a project.
+ * Lists the choices for *Add Cluster*: organisations, the projects of an organisation or user, or the environments of a
+ * project.
  *
- * @throws what the API says; `upsun.badConnection` for environments without a project
+ * @throws the API's errors; `upsun.badConnection` for environments without a project
  */
 export async function upsunOptions(
   upsun: UpsunConnections,
@@ -106,7 +107,7 @@ async function projectsOf(
   );
 }
 
-/** All projects that the user may see, whatever organisation they are of; titles come from links of the answer. */
+/** Lists all projects that the user can see, in any organisation. Their titles are read from links in the response. */
 async function projectsOfUser(api: ListApi, signal: AbortSignal): Promise<SetupOption[]> {
   const me = await api.get('/users/me', meSchema, 'show the user of the API token', signal);
   const path = `${pathOf('users', me.id)}/extended-access?filter%5Bresource_type%5D=project`;
@@ -140,7 +141,7 @@ function option(
   return { value: id, label: title ?? id, description: words.join(', ') };
 }
 
-/** A list that changes while its pages are read can contain an item twice. */
+/** Sorts and removes duplicates. A list that changes while its pages are read can contain an item twice. */
 function byLabel(options: SetupOption[]): SetupOption[] {
   const unique = new Map(options.map((one) => [one.value, one]));
   return [...unique.values()].sort((a, b) => a.label.localeCompare(b.label, 'en'));
@@ -160,7 +161,7 @@ async function pages<T extends Paged>(
   return items.flat();
 }
 
-/** Page after page, as its links lead: cursors are not ours to make. */
+/** Yields the pages by following their `next` links, because only the API can create cursors. */
 async function* eachPage<T extends Paged>(
   api: ListApi,
   path: string,

@@ -10,7 +10,7 @@ export const YES_NO = [
 ];
 
 /**
- * Whether an environment is in the state that something can be done to it: active, free, and offered by the platform.
+ * Returns a plan line unless the environment is active and idle, and the platform allows the operation.
  *
  * @param answers to the questions of an earlier plan
  * @param purpose "backed up", "restored to"

@@ -1,9 +1,9 @@
 /**
- * The path of a link, for the API's own address: links may name another host (a region's, which has the API under
- * `/api`), and our access token goes nowhere else.
+ * Converts a link to a path at the configured API address. Links may name another host (that of a region, with the API
+ * under `/api`), but the access token must not be sent anywhere else.
  *
- * @param href as the platform gives it, absolute or not
- * @param prefix what stands before every path at our address; taken off where the link has it too
+ * @param href the platform's link, absolute or relative
+ * @param prefix the path prefix of the configured address; removed if the link has it too
  */
 export function rebased(href: string, prefix: string): string {
   const { pathname, search } = new URL(href, 'https://link.invalid');
@@ -14,12 +14,12 @@ export function rebased(href: string, prefix: string): string {
   return path;
 }
 
-/** The same without its query: a log's link inherits that of the list it came with, and is refused with it. */
+/** Removes the query. A log's link inherits the query of the list that it came from, and is refused with it. */
 export function withoutQuery(path: string): string {
   return path.replace(/[?#].*$/, '');
 }
 
-/** A path of ids, which may hold slashes: environments are called after branches. */
+/** Builds a path from encoded IDs. IDs may contain slashes, because environments are named after branches. */
 export function pathOf(...parts: readonly string[]): string {
   return parts.map((part) => `/${encodeURIComponent(part)}`).join('');
 }

@@ -9,12 +9,12 @@ import type { Environment, UpsunActivity, UpsunBackup } from './wire';
 
 const RUNNING = ['pending', 'scheduled', 'in_progress'];
 const isRunning = ({ state }: UpsunActivity) => RUNNING.includes(state);
-/** Without a number the list is a short one. */
+/** Without a count, the API returns only a few activities. */
 const MOST = 100;
 export const BACKUP = 'environment.backup';
 export const RESTORE = 'environment.restore';
 
-/** What the environments hold; one that could not be asked has its reason instead. */
+/** The backups of each environment, or the error if an environment could not be queried. */
 export interface Holdings {
   environments: Environment[];
   /** By the id of the environment. */
@@ -24,9 +24,9 @@ export interface Holdings {
 }
 
 /**
- * Asks all environments for their backups, a few at a time.
+ * Lists the backups of all environments, a few environments at a time.
  *
- * @throws what the first one failed with where none at all could be asked
+ * @throws the first error, if no environment could be queried
  */
 export async function readHoldings(
   upsun: UpsunConnections,
@@ -44,10 +44,10 @@ export async function readHoldings(
     shown.map(({ id }) =>
       limit(async () => {
         try {
-          // Each its own: so many listeners on one signal look like a leak.
+          // A separate signal for each request, because many listeners on one signal look like a leak.
           backups.set(id, await api.backups(id, AbortSignal.any([signal])));
         } catch (error) {
-          // What is still queued is not begun any more: it is aborted by the same signal.
+          // Queued requests do not start either: the same signal aborts them.
           if (isCancellation(error)) throw error;
           failures.set(id, error instanceof Error ? error : new Error(String(error)));
         }
@@ -66,7 +66,7 @@ export async function readHoldings(
   return { environments: shown, backups, failures, warnings };
 }
 
-/** All backups of the environments that are shown, those that are being made or restored told as such. */
+/** Lists the backups of the shown environments, and marks those that are being made or restored. */
 export async function listBackups(
   upsun: UpsunConnections,
   context: RunContext,

@@ -7,21 +7,21 @@ import { isKept } from './backupRows';
 import { atText } from './times';
 import type { Kept, UpsunBackup } from './wire';
 
-/** The smallest plan keeps so many by hand ("fixed" projects of Platform.sh: Basic). */
+/** The number of manual backups that the smallest plan keeps ("fixed" projects of Platform.sh: Basic). */
 const SMALLEST = 2;
 
-/** What a further backup by hand does to those that are there. */
+/** The effect of another manual backup on the existing ones. */
 export type Forecast =
-  /** Nothing goes. */
+  /** Nothing is deleted. */
   | { kind: 'fits'; manual: number; limit: number }
-  /** These are deleted without a word, oldest first: more than one where a limit was lowered. */
+  /** These are deleted without warning, oldest first. There are several if a limit was lowered. */
   | { kind: 'evicts'; going: Displaced<UpsunBackup>[]; counts: Counts }
-  /** No limit is known; where one is reached, this one goes. */
+  /** The limit is unknown. If it is reached, `oldest` is deleted. */
   | { kind: 'unknown'; manual: number; oldest?: UpsunBackup }
-  /** None is kept at all. */
+  /** No manual backups are kept. */
   | { kind: 'keepsNone' };
 
-/** What is there, and how many may be. */
+/** The numbers of existing backups, and their limits. */
 interface Counts {
   manual: number;
   all: number;
@@ -30,10 +30,11 @@ interface Counts {
 }
 
 /**
- * Which backup goes for a further one by hand, by the limits of the project's settings (`displacedByAnother`).
+ * Predicts which backups another manual backup replaces, from the limits in the project's settings
+ * (`displacedByAnother`).
  *
- * @param backups all of the environment
- * @param kept the project's settings; undefined where they could not be read
+ * @param backups all backups of the environment
+ * @param settings undefined if they could not be read
  * @param type of the environment
  */
 export function forecast(
@@ -49,7 +50,7 @@ export function forecast(
   const byHand = there.filter(({ automated }) => !automated);
   const policy = type === undefined ? undefined : kept?.data_retention?.[type];
   const manualCount = policy?.default_config?.manual_count;
-  // What 0 means is not said.
+  // The meaning of 0 is not documented.
   const maxBackups = policy?.max_backups || undefined;
   const manual = byHand.length;
   if (manualCount === 0) return { kind: 'keepsNone' };
@@ -68,7 +69,7 @@ export function forecast(
   return { kind: 'unknown', manual, ...defined({ oldest: oldest?.backup.backup }) };
 }
 
-/** Backups that go for a further one, oldest first; also where it is only possible. */
+/** Returns the backups that another one will or may replace, oldest first. */
 export function mayGo(seen: Forecast): UpsunBackup[] {
   if (seen.kind === 'evicts') return seen.going.map(({ backup }) => backup);
   return seen.kind === 'unknown' && seen.manual >= SMALLEST && seen.oldest !== undefined
@@ -76,7 +77,7 @@ export function mayGo(seen: Forecast): UpsunBackup[] {
     : [];
 }
 
-/** What has to be known of it before. */
+/** Returns the plan line for a forecast. */
 export function quotaLine(seen: Forecast, environment: string, whose = 'This backup'): PlanLine {
   switch (seen.kind) {
     case 'evicts': {
@@ -117,7 +118,7 @@ export function quotaLine(seen: Forecast, environment: string, whose = 'This bac
   }
 }
 
-/** Which limit is reached, and what the platform does then. */
+/** Describes which limit is reached, and what the platform does then. */
 export function limitsText({ going, counts }: Extract<Forecast, { kind: 'evicts' }>): string {
   const { manual, all, manualCount, maxBackups } = counts;
   const reached = (limit: string) => going.some(({ by }) => by === limit);
@@ -137,7 +138,7 @@ export function limitsText({ going, counts }: Extract<Forecast, { kind: 'evicts'
 
 const HIGHER = 'You can change the number in the retention settings.';
 
-/** A backup in a line: its id and when it was made. */
+/** Formats a backup's ID and creation time. */
 export function named({ id, created_at: created }: UpsunBackup): string {
   return created === undefined ? `backup ${id}` : `backup ${id} (${atText(created)})`;
 }

@@ -9,7 +9,7 @@ import { findBackup } from './findBackup';
 import { pathOf } from './links';
 import { named } from './quota';
 
-/** What has to be known before a backup is deleted. @throws `upsun.unknownBackup` */
+/** Plans the deletion of a backup. @throws `upsun.unknownBackup` */
 export async function planUpsunRemove(
   upsun: UpsunConnections,
   ref: HostedRef,
@@ -49,7 +49,7 @@ export async function planUpsunRemove(
   return { backup: backupRow(backup, environment), items };
 }
 
-/** Deletes it and follows that to its end. @throws what `carryOut` throws */
+/** Deletes a backup, and waits until that is done. @throws the errors of `runActivity` */
 export async function removeUpsunBackup(
   upsun: UpsunConnections,
   ref: HostedRef,

@@ -22,10 +22,10 @@ import type { RestoreTarget } from './restoreAnswers';
 import type { Environment, Kept } from './wire';
 
 /**
- * What a restore would do: where to, what is replaced there, and whether a backup of the state before can be made
- * without losing the very backup that is to be restored.
+ * Plans a restore: its target, what is replaced, and whether a safety backup is possible without replacing the backup
+ * to be restored.
  *
- * @throws `upsun.unknownBackup`, what the API says
+ * @throws `upsun.unknownBackup`, and the API's errors
  */
 export async function planUpsunRestore(
   upsun: UpsunConnections,
@@ -68,7 +68,7 @@ export async function planUpsunRestore(
   };
 }
 
-/** Resources are paid for by what is used (upsun.com/pricing); fixed plans have room for so many environments. */
+/** Resources are billed by use (upsun.com/pricing), and fixed plans limit the number of environments. */
 function costLine({ id }: RestoreTarget): PlanLine | undefined {
   if (id === undefined) return undefined;
   return warning(
@@ -93,7 +93,7 @@ function replacedLine(
   );
 }
 
-/** An environment that no branch of a source integration stands behind is deleted by the platform at once. */
+/** With a source integration, the platform immediately deletes an environment that has no branch. */
 function remoteLine(
   { id, existing }: RestoreTarget,
   all: readonly Environment[],
@@ -108,7 +108,7 @@ function remoteLine(
   );
 }
 
-/** Whether the target can be backed up before, and what goes for it; else why not. */
+/** Plans the safety backup: returns its plan lines, or the reason why it is not possible. */
 async function safetyOf(
   api: UpsunApi,
   { id, existing }: RestoreTarget,
@@ -153,10 +153,10 @@ async function safetyOf(
 }
 
 /**
- * Restores a backup to the environment that was chosen, and follows that to its end.
+ * Restores a backup to the chosen environment, and waits until the restore ends.
  *
  * @returns the backup as it is listed afterwards
- * @throws `upsun.refused` where the backup can't be restored, `upsun.inactive`, what `carryOut` throws
+ * @throws `upsun.refused` if the backup can't be restored, `upsun.inactive`, and the errors of `runActivity`
  */
 export async function restoreUpsunBackup(
   upsun: UpsunConnections,
@@ -188,7 +188,7 @@ export async function restoreUpsunBackup(
     about: id,
   });
   const after = await api.backup(own, backup.id, signal).catch((error: unknown) => {
-    // The restore is done; only what its backup looks like now is not known.
+    // The restore has succeeded. Only the backup's current state is unknown.
     context.log.warn(`The backup could not be read afterwards: ${String(error)}`);
     return undefined;
   });

@@ -5,7 +5,7 @@ import { described, isActive } from './environments';
 import { YES_NO } from './lines';
 import type { Environment, UpsunBackup } from './wire';
 
-/** Stands for an environment that is still to be made. A colon is in no name of a branch. */
+/** The answer for a new environment. No branch name contains a colon. */
 export const NEW = ':new';
 const RESOURCES = [
   { value: 'backup', label: 'As in the backup' },
@@ -14,23 +14,26 @@ const RESOURCES = [
   { value: 'minimum', label: 'The minimum' },
   { value: 'no', label: 'Keep the current resources' },
 ];
-/** What Git takes no branch by (git-check-ref-format), and what would not be a path. */
+/** Matches names that are invalid for a Git branch (git-check-ref-format) or in a path. */
 // eslint-disable-next-line no-control-regex
 const BAD_NAME = /[\s~^:?*[\\\u0000-\u001f\u007f]|\.\.|@\{|\/\/|^[-/.]|[/.]$|\.lock$/;
 
 export type Answers = Readonly<Record<string, string>>;
 
-/** Where a backup is restored to, as the person chose. */
+/** The environment that the user chose for the restore. */
 export interface RestoreTarget {
-  /** Undefined while a new one has no name yet. */
+  /** Undefined while a new environment has no name. */
   id: string | undefined;
-  /** It, where it is there already. */
+  /** The environment, if it already exists. */
   existing?: Environment;
-  /** Parent of a new one, where it was named. */
+  /** The parent of a new environment, if one was chosen. */
   branchFrom?: string;
 }
 
-/** Reads `target`, `name` and `branchFrom`. Without an answer a backup goes back to where it was made. */
+/**
+ * Reads the answers `target`, `name` and `branchFrom`. By default, a backup is restored to the environment where it was
+ * made.
+ */
 export function targetOf(
   answers: Answers,
   own: string,
@@ -46,7 +49,7 @@ export function targetOf(
 }
 
 /**
- * The body of the request: it says only what was chosen, as the vendor's command line does.
+ * Builds the request body. It contains only what the user chose, as with the vendor's command line.
  *
  * @param id of the target
  */
@@ -64,7 +67,7 @@ export function restoreBody(
   };
 }
 
-/** Which environment it goes to. */
+/** Returns the plan lines about the target environment. */
 export function targetLines(
   target: RestoreTarget,
   answers: Answers,
@@ -149,9 +152,9 @@ function nameLines(
 }
 
 /**
- * What becomes of code and resources.
+ * Returns the plan lines about code and resources.
  *
- * @param hasResources the project has resources that can be set
+ * @param hasResources whether the project's resources can be configured
  */
 export function codeLines(
   { commit_id: commit }: UpsunBackup,
@@ -202,7 +205,7 @@ function resourcesTitle(resources: string | undefined): string {
   return `Resources of the services: ${(found?.label ?? 'As in the backup').replace(/^[A-Z]/, (c) => c.toLowerCase())}`;
 }
 
-/** Answers that are none. */
+/** Returns blockers for invalid answers. */
 export function badAnswers({ code = 'yes', resources = 'backup' }: Answers): PlanLine[] {
   const known = RESOURCES.map(({ value }) => value);
   const bad = (title: string) => blocker('upsun.badAnswer', `The choice for ${title}`);

@@ -27,18 +27,18 @@ import {
 import type { DataRetention } from './retentionWire';
 import type { Environment } from './wire';
 
-/** Milliseconds until what was sent has to be there, and between two looks. */
+/** How long to wait for sent settings to appear, and the polling interval, in milliseconds. */
 export interface ReadBack {
   limit: number;
   pause: number;
 }
 
 const READ_BACK: ReadBack = { limit: 15_000, pause: 1000 };
-/** Statuses at which nothing was done. */
+/** Statuses that mean that nothing was changed. */
 const REFUSED = [400, 401, 403, 404, 409, 422, 429];
 const LOCKED = 'The platform does not allow changes to the backup policy of this project';
 
-/** How long a project's backups are kept: `data_retention` of its settings, by kind of environment. */
+/** The retention of a project's backups: `data_retention` in its settings, by environment type. */
 export class UpsunRetention implements HostedRetention {
   constructor(
     private readonly upsun: UpsunConnections,
@@ -80,10 +80,10 @@ export class UpsunRetention implements HostedRetention {
   }
 
   /**
-   * Sends it once, follows what activities the platform names, and reads it back.
+   * Sends the change once, waits for the activities that the platform names, and reads the settings back.
    *
-   * @throws `core.planChanged`; `upsun.retentionDiffers` where the platform then holds something else; `core.cancelled`,
-   *   which says that it was sent; what `followActivities` throws
+   * @throws `core.planChanged`; `upsun.retentionDiffers` if the platform stores other values; `core.cancelled`, which
+   *   says that the change was sent; the errors of `followActivities`
    */
   async write(plan: RetentionPlan, context: RunContext): Promise<RetentionSettings> {
     const { signal } = context;
@@ -148,7 +148,7 @@ export class UpsunRetention implements HostedRetention {
     return { settings, known: { kinds: await Promise.all(kinds), editable } };
   }
 
-  /** Waits until the platform tells what it was sent: it only says that it took it. */
+  /** Waits until the platform returns the sent settings. Its response only confirms that it accepted them. */
   async #settled(
     api: UpsunApi,
     sent: DataRetention,
@@ -213,7 +213,7 @@ function newestFirst(lists: readonly RetainedBackup[][]): RetainedBackup[] {
   return lists.flat().sort((a, b) => Date.parse(b.created) - Date.parse(a.created));
 }
 
-/** Of all that is set, in whatever order it is told. */
+/** Hashes all settings, independent of their order. */
 function fingerprintOf(api: UpsunApi, settings: DataRetention): string {
   const told = JSON.stringify([api.projectId, sorted(settings ?? null)]);
   return createHash('sha256').update(told).digest('hex');

@@ -6,25 +6,25 @@ import { policyProblems } from '../../core/retention/settings';
 import type { RetentionPolicy, RetainedBackup } from '../../core/retention/settings';
 import { counted, someText } from '../../text/figures';
 
-/** What is known of a change of one kind's policy. */
+/** The facts about a change to the policy of one environment type. */
 export interface ChangeFacts {
   kind: string;
-  /** Undefined where the platform does not tell what holds. */
+  /** Undefined if the platform does not report the current policy. */
   before: RetentionPolicy | undefined;
   after: RetentionPolicy;
   editable: true | string;
-  /** Nothing would be other than it is. */
+  /** Whether the change has no effect. */
   same: boolean;
-  /** Undefined where they could not be read. */
+  /** Undefined if the backups could not be read. */
   existing: readonly RetainedBackup[] | undefined;
   now: Date;
 }
 
-/** Names in one title; more than that are counted. */
+/** How many names a title shows. The others are counted. */
 const NAMED = 4;
 const YEAR = 366 * 86_400_000;
 
-/** What has to be known before a change of how long backups are kept is sent. */
+/** Returns the plan lines for a change of the retention. */
 export function retentionItems(facts: ChangeFacts): PlanLine[] {
   const { kind, after, editable, same } = facts;
   const items: PlanLine[] = [];
@@ -96,7 +96,7 @@ const EXPERIMENTAL = info(
   'The platform marks them as experimental and does not document how it merges changes, so all settings are sent.',
 );
 
-/** Where a problem is, in the words of all who show it: "schedule 2". */
+/** Names a field for messages: "schedule 2". */
 function fieldText(field: string): string {
   const [, row] = /^schedules\.(\d+)/.exec(field) ?? [];
   if (row !== undefined) return `schedule ${Number(row) + 1}`;

@@ -3,7 +3,7 @@ import { defined } from '../../core/defined';
 import { maybe } from './wire';
 import type { RetentionPolicy, RetentionChange } from '../../core/retention/settings';
 
-// `data_retention` of a project's settings. Fields that we don't know are kept: they are sent back as they came.
+// `data_retention` of a project's settings. Unknown fields are kept, and sent back unchanged.
 
 const typeSchema = z.looseObject({
   max_backups: maybe(z.number()),
@@ -18,17 +18,17 @@ const typeSchema = z.looseObject({
 export const retentionSchema = z.looseObject({
   data_retention: maybe(z.record(z.string(), typeSchema)),
 });
-/** By kind of environment; undefined: never set. */
+/** By environment type. Undefined if it was never set. */
 export type DataRetention = z.infer<typeof retentionSchema>['data_retention'];
 
-/** Kinds of environments, in the order in which they are shown. */
+/** The environment types, in display order. */
 const KINDS: readonly (readonly [string, string])[] = [
   ['production', 'Production'],
   ['staging', 'Staging'],
   ['development', 'Development'],
 ];
 
-/** Those the platform has always, then whatever else is set. */
+/** Returns the standard environment types, then any others in the settings. */
 export function kindsOf(settings: DataRetention): { id: string; title: string }[] {
   const known = KINDS.map(([id, title]) => ({ id, title }));
   const others = Object.keys(settings ?? {}).filter((id) => !known.some((kind) => kind.id === id));
@@ -36,8 +36,8 @@ export function kindsOf(settings: DataRetention): { id: string; title: string }[
 }
 
 /**
- * The policy of one kind. Where nothing was ever set, the platform goes by the project's plan and does not say how: then
- * the policy is empty.
+ * Returns the policy of one environment type. It is empty if nothing was ever set: the platform then uses undisclosed
+ * defaults of the project's plan.
  */
 export function policyOf(
   settings: DataRetention,
@@ -54,7 +54,7 @@ export function policyOf(
     policy: {
       schedules,
       ...defined({ manualCount }),
-      // What 0 means is not said; it is told of projects that have backups.
+      // The meaning of 0 is not documented. Projects that do have backups report it.
       ...(maxBackups && { maxBackups }),
     },
     isDefault: false,
@@ -62,8 +62,8 @@ export function policyOf(
 }
 
 /**
- * The settings with a change in them, whole: how deep the platform merges what it is sent is not described, so all
- * that was set before goes along.
+ * Returns the complete settings with a change applied. It is not documented how the platform merges a partial update,
+ * so all existing settings are sent too.
  */
 export function changed(
   settings: DataRetention,
@@ -88,15 +88,15 @@ export function changed(
   };
 }
 
-/** Settings as text to be compared: what is null is not set. */
+/** Formats the settings for comparison. Null means "not set". */
 export function retentionText(settings: DataRetention): string {
   return `${JSON.stringify({ data_retention: settings ?? null }, null, 2)}\n`;
 }
 
 /**
- * Where the platform holds something else than it was sent. What it adds by itself is no difference.
+ * Lists where the stored settings differ from the sent ones. Fields that the platform adds are ignored.
  *
- * @returns `production.max_backups is 5 instead of 10`, each
+ * @returns sentences like `production.max_backups is 5 instead of 10`
  */
 export function differences(sent: unknown, held: unknown, at = 'data_retention'): string[] {
   if (Array.isArray(sent)) {
@@ -117,7 +117,7 @@ function told(at: string, sent: unknown, held: unknown): string {
   return `${at} is ${text(held)} instead of ${text(sent)}`;
 }
 
-/** With the fields of objects in order, so that the same things are the same text. */
+/** Sorts the fields of all objects, so that equal values give equal JSON. */
 export function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (typeof value !== 'object' || value === null) return value;

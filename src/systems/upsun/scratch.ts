@@ -8,14 +8,14 @@ import { environmentOf, isActive } from './environments';
 import { upsunErrors } from './errors';
 import { NEW } from './restoreAnswers';
 
-/** Names of environments that rehearsals make. None else is ever removed. */
+/** Matches the names of rehearsal environments. No other environment is ever removed. */
 const OWN = /^rehearsal-\d{8}-[0-9a-f]{6}$/;
 
 /**
- * An environment of its own for a backup: the API restores into one that is not there yet, and branches it first
- * (EnvironmentRestoreInput of the vendor's OpenAPI description).
+ * Prepares a rehearsal in a new environment. The API can restore to an environment that does not exist yet, and
+ * branches it first (EnvironmentRestoreInput in the vendor's OpenAPI description).
  *
- * @param ref left out: the newest backup that can be restored, of the environment that is backed up by default
+ * @param ref default: the newest restorable backup of the default environment
  * @throws `upsun.unknownBackup`
  */
 export async function upsunRehearsal(
@@ -43,10 +43,10 @@ export async function upsunRehearsal(
 }
 
 /**
- * Removes an environment that a rehearsal made, with its branch and all that is in it. An active one has to be deactivated
- * first (platformsh/platformsh-client-php Model/Environment.php, delete).
+ * Removes a rehearsal's environment, with its branch and all its data. An active environment must be deactivated first
+ * (platformsh/platformsh-client-php Model/Environment.php, delete).
  *
- * @throws `upsun.refused` for any other environment, what `carryOut` throws
+ * @throws `upsun.refused` for any other environment, and the errors of `runActivity`
  */
 export async function removeUpsunRehearsal(
   upsun: UpsunConnections,

@@ -1,4 +1,4 @@
-/** A time of the platform for people, to the minute: "2026-11-13 03:07 UTC". What is no time stays as it came. */
+/** Formats a time to the minute: "2026-11-13 03:07 UTC". An invalid time is returned unchanged. */
 export function atText(given: string): string {
   const at = new Date(given);
   if (Number.isNaN(at.getTime())) return given;

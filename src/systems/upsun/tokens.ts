@@ -10,14 +10,14 @@ import type { Token } from '../shared/tokens';
 import { upsunErrors } from './errors';
 import { tokenSchema } from './wire';
 
-/** A token lives for 900 seconds; in its last minute it is no longer used. Milliseconds. */
+/** A token is valid for 900 seconds. It is not used in its last minute. */
 const MARGIN = 60_000;
-/** The vendor's own clients introduce themselves by this name, without a password. */
+/** The vendor's own clients authenticate with this name and no password. */
 const CLIENT = `Basic ${Buffer.from('platform-api-user:').toString('base64')}`;
-/** Asking twice for an access token does no harm. */
+/** Requesting an access token twice is harmless. */
 const PASSING = [429, 502, 503, 504];
 
-/** Access tokens for an API token, one at a time for all who use it at that address. */
+/** Provides access tokens for an API token. All users of that token and address share one access token. */
 export function accessTokens(settings: HttpSettings, apiToken: string): TokenKeeper {
   const { origin, pathPrefix } = settings;
   return sharedTokens(
@@ -36,7 +36,7 @@ async function exchange(settings: HttpSettings, apiToken: string): Promise<Token
   const form = Buffer.from(
     new URLSearchParams({ grant_type: 'api_token', api_token: apiToken }).toString(),
   );
-  // It runs for all who wait for it; its end is the time-outs of the connection.
+  // Several callers share this request, so none can cancel it. The connection's timeouts limit it.
   const { signal } = new AbortController();
   const asked = Date.now();
   const ask = async () => {
@@ -64,7 +64,7 @@ async function exchange(settings: HttpSettings, apiToken: string): Promise<Token
 function read(answer: string, asked: number, where: string): Token {
   const parsed = parseJson(answer, tokenSchema);
   if (parsed === undefined) {
-    // Its cause could quote the token.
+    // No cause is attached, because it could quote the token.
     throw upsunErrors.notApi({
       message: `${where} was asked for an access token, but responded with something else.`,
       next: 'Check `authAddress`: https://auth.upsun.com, or https://auth.api.platform.sh.',
@@ -102,7 +102,7 @@ function told(error: unknown, where: string, apiToken: string): unknown {
     : upsunErrors.apiFailed({ message, cause: error });
 }
 
-/** What the platform says of a failure, where it says it as its API does. */
+/** Extracts the message of an error response, if it has the API's form. */
 export function wordsOf(text: string): string | undefined {
   const fields = parseJson(text, z.looseObject({})) ?? {};
   const { error, error_description: more, message, title, detail } = fields;
@@ -111,6 +111,6 @@ export function wordsOf(text: string): string | undefined {
   );
   const [first] = words;
   if (first !== undefined) return [...new Set(words)].slice(0, 2).join(': ');
-  // What was wrong with the fields of a request.
+  // Validation errors for the fields of the request.
   return typeof detail === 'object' && detail !== null ? JSON.stringify(detail) : undefined;
 }

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 
-// What the API tells, read leniently: only what we need has to be there, and null counts as left out. After the
-// vendor's OpenAPI description (openapispec-upsun.json); `_links` and `_embedded` are not in it and are what the
-// vendor's own command line lives by.
+// Responses of the API, parsed leniently: only the fields that we need are required, and null counts as missing. Based
+// on the vendor's OpenAPI description (openapispec-upsun.json). It lacks `_links` and `_embedded`, but the vendor's
+// command line relies on them.
 
 /** A field that may be missing, or null. */
 export const maybe = <T extends z.ZodType>(schema: T) =>
@@ -11,11 +11,11 @@ const text = maybe(z.string());
 const flag = maybe(z.boolean());
 const count = maybe(z.number());
 
-/** Also one that is only a path. */
+/** A link may be only a path. */
 const linkSchema = z.looseObject({
   href: z.string().refine((href) => URL.canParse(href, 'https://link.invalid')),
 });
-/** Odd links are left out: they only say what may be done. */
+/** Invalid links are dropped, because links only show which operations are allowed. */
 const linksSchema = z
   .record(z.string(), z.unknown())
   .nullish()
@@ -107,14 +107,14 @@ export const activitySchema = z.looseObject({
 export type UpsunActivity = z.infer<typeof activitySchema>;
 export const activitiesSchema = z.array(activitySchema);
 
-/** What is answered to whatever is asked for: that it was taken, not that it succeeded. */
+/** The response to any command. It means that the request was accepted, not that it succeeded. */
 export const acceptedSchema = z.looseObject({
   _embedded: maybe(z.looseObject({ activities: maybe(activitiesSchema) })),
 });
 
-/** Of a project's settings: how many backups are kept, as far as it matters to a further one, and how it has resources. */
+/** The project settings that we use: the limits for backups, and whether resources can be configured. */
 export const keptSchema = z.looseObject({
-  /** Resources can be set for each app and service: what a restore asks about them applies (upsun/cli). */
+  /** Resources can be set for each app and service, so the restore's question about them applies (upsun/cli). */
   sizing_api_enabled: z.boolean().optional().catch(undefined),
   data_retention: maybe(
     z.record(

@@ -7,9 +7,9 @@ import { MARATHON_KINDS, marathonExportSchema } from './layout';
 import type { MarathonExport } from './layout';
 import { isTooDeep, listed, MAX_DEPTH, sumOf, treeText } from './tree';
 
-/** The text is held in memory while it is parsed. Thousands of apps take some megabytes. */
+/** The text is parsed in memory. Thousands of apps take a few megabytes. */
 const MAX_BYTES = 64 * 1024 * 1024;
-/** A parsed value takes up to twenty times the memory of its text. An app has some hundred. */
+/** A parsed value takes up to twenty times the memory of its text. An app has a few hundred values. */
 const MAX_VALUES = 2_000_000;
 
 const NAMES = [
@@ -18,16 +18,16 @@ const NAMES = [
   [MARATHON_KINDS.pod, 'Pod'],
 ] as const;
 
-/** Checks an export of Marathon's groups: JSON of our form, whole, with the groups that its checksum is of. */
+/** Verifies a Marathon export: it is complete JSON in our format, and the groups match the checksum. */
 export class MarathonChecker implements SnapshotChecker {
   private chunks: Uint8Array[] = [];
   private bytes = 0;
   private isOver = false;
   private report: SnapshotReport | undefined;
-  /** What the text says, once it has been checked. */
+  /** The parsed export, set after it was verified. */
   document: MarathonExport | undefined;
 
-  /** @param limit bytes that are taken at most */
+  /** @param maxBytes maximum size of the export */
   constructor(private readonly limit = MAX_BYTES) {}
 
   // eslint-disable-next-line @typescript-eslint/require-await -- what it throws has to reject
@@ -154,7 +154,7 @@ function reportOf(document: MarathonExport, contentBytes: number): SnapshotRepor
   const stats = NAMES.map(([kind, name]) => {
     const own = all.filter((one) => one.kind === kind);
     const sum = own.reduce((bytes, { object }) => {
-      // What is in a group counts for itself.
+      // The children of a group are counted separately.
       const { apps: _apps, pods: _pods, groups: _groups, ...fields } = object;
       return bytes + Buffer.byteLength(treeText(kind === 'marathonGroup' ? fields : object));
     }, 0);
@@ -180,7 +180,7 @@ function stopped() {
   return coreErrors.cancelled({ message: 'The check was stopped.' });
 }
 
-/** An export of Marathon's groups: layout.ts. */
+/** The format of a Marathon export (see layout.ts). */
 export const marathonFormat: SnapshotFormat = {
   id: 'marathon',
   title: 'Marathon export',

@@ -4,10 +4,10 @@ import type { Contents, ContentsReader, Scratch, SnapshotReport } from '../../..
 import { MarathonChecker } from './checker';
 import { listed, treeText } from './tree';
 
-/** A variable whose name speaks of a secret. */
+/** Matches a variable whose name suggests a secret. */
 const SECRET = /"(?=[^"]*(?:pass|secret|token|credential))([^"]*)": "(?:[^"\\]|\\.)+"/gi;
 
-/** Reads an export so that one can look at its groups, apps and pods one by one. */
+/** Reads an export for browsing its groups, apps and pods. */
 export class MarathonContentsReader implements ContentsReader {
   private readonly checker = new MarathonChecker();
   private readonly notes: Notes;
@@ -24,7 +24,7 @@ export class MarathonContentsReader implements ContentsReader {
     const report = await this.checker.finish();
     const { document } = this.checker;
     for (const { kind, id, object } of document === undefined ? [] : listed(document.groups)) {
-      // What is in a group stands beside it.
+      // The children of a group are separate entries.
       const text = treeText({ ...object, apps: undefined, groups: undefined, pods: undefined });
       const masked = text.replace(SECRET, '"$1": "********"');
       this.notes.add(pathName(Buffer.from(id)), textNote(kind, text, masked));

@@ -1,14 +1,14 @@
 import * as z from 'zod';
 
-/** Ending of an export of Marathon's groups: JSON text. */
+/** The file extension of a Marathon export. */
 export const MARATHON_ENDING = '.marathon.json';
 
-/** What the text begins with, as the value of its first member `format`. */
+/** The value of `format`, the first member of an export. */
 export const MARATHON_FORMAT = 'cluster-backup/marathon';
 
 export const MARATHON_VERSION = 1;
 
-/** Kinds of objects, as ids have them: `marathonApp//shop/web`. */
+/** The kinds of objects, as used in IDs: `marathonApp//shop/web`. */
 export const MARATHON_KINDS = {
   group: 'marathonGroup',
   app: 'marathonApp',
@@ -17,7 +17,7 @@ export const MARATHON_KINDS = {
 
 export type MarathonKind = (typeof MARATHON_KINDS)[keyof typeof MARATHON_KINDS];
 
-/** An app or a pod: its fields are Marathon's, as they come. */
+/** An app or a pod, with Marathon's fields unchanged. */
 export interface MarathonObject {
   id: string;
   [field: string]: unknown;
@@ -29,11 +29,11 @@ export interface MarathonTree extends MarathonObject {
   groups?: MarathonTree[] | undefined;
 }
 
-/** Ids are absolute paths. Nobody's is as long as this. */
+/** IDs are absolute paths. No real one reaches this length. */
 const id = z.string().regex(/^\//).max(4096);
 const objects = z.array(z.looseObject({ id })).optional();
 
-/** A group with all that is below it. Depth is limited by whoever parses: this goes down by itself. */
+/** A group with its descendants. The schema is recursive, so callers must limit the depth first. */
 export const treeSchema: z.ZodType<MarathonTree> = z.looseObject({
   id,
   apps: objects,
@@ -45,16 +45,16 @@ export const treeSchema: z.ZodType<MarathonTree> = z.looseObject({
 
 const line = z.string().max(4096);
 
-/** The whole text of an export. */
+/** A complete export. */
 export const marathonExportSchema = z.strictObject({
   format: z.literal(MARATHON_FORMAT),
   version: z.literal(MARATHON_VERSION),
   takenAt: z.iso.datetime(),
-  /** Where from: scheme, host and port. */
+  /** The source cluster: scheme, host and port. */
   address: line.optional(),
   dcosVersion: line.optional(),
   marathonVersion: line.optional(),
-  /** SHA-256, hex, of the groups as `treeText` writes them: an edit or a damaged byte shows. */
+  /** SHA-256 (hex) of the groups as `canonicalJson` writes them. It reveals edits and damage. */
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
   groups: treeSchema,
 });

@@ -36,7 +36,7 @@ export function openInspector(): Inspector {
   return Object.assign(checker, { describe });
 }
 
-/** An export is one text, of which only a whole one is told. */
+/** Provides the texts of an export, only after all of it was verified. */
 export class MarathonTexts extends MarathonChecker implements TextsReader {
   get created(): string | undefined {
     return this.document?.takenAt;

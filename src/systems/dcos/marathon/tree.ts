@@ -3,7 +3,7 @@ import { defined } from '../../../core/defined';
 import { MARATHON_FORMAT, MARATHON_KINDS, MARATHON_VERSION } from './layout';
 import type { MarathonExport, MarathonKind, MarathonObject, MarathonTree } from './layout';
 
-/** No group lies so deep, and no field of an app. */
+/** No real group or app field is nested this deep. */
 export const MAX_DEPTH = 100;
 
 /** A group, an app or a pod of a tree. */
@@ -14,7 +14,7 @@ export interface Listed {
   object: MarathonObject;
 }
 
-/** All there is, the root first, each group before what is in it. */
+/** Yields all objects: the root first, and each group before its children. */
 export function* listed(tree: MarathonTree): Generator<Listed> {
   const one = (kind: MarathonKind, object: MarathonObject) => ({
     kind,
@@ -27,18 +27,18 @@ export function* listed(tree: MarathonTree): Generator<Listed> {
   for (const group of tree.groups ?? []) yield* listed(group);
 }
 
-/** The text of one object, a group with all that is in it; undefined where there is none of that id. */
+/** Returns the JSON of an object, including a group's children, or undefined for an unknown ID. */
 export function objectText(tree: MarathonTree, id: string): string | undefined {
   for (const one of listed(tree)) if (one.id === id) return treeText(one.object);
   return undefined;
 }
 
-/** JSON that is the same for the same things: names of fields sorted, groups, apps and pods by their ids. */
+/** Returns JSON that is equal for equal objects: fields are sorted by name, and groups, apps and pods by ID. */
 export function treeText(tree: MarathonObject): string {
   return toJson(sorted(tree));
 }
 
-/** The text of an export, and so the file's bytes. */
+/** Returns the content of an export file. */
 export function exportText(
   groups: MarathonTree,
   about: Pick<MarathonExport, 'takenAt' | 'address' | 'dcosVersion' | 'marathonVersion'>,
@@ -54,12 +54,12 @@ export function exportText(
   });
 }
 
-/** SHA-256, hex, of the groups' own text. */
+/** Returns the SHA-256 (hex) of the groups' canonical JSON. */
 export function sumOf(groups: MarathonTree): string {
   return createHash('sha256').update(treeText(groups)).digest('hex');
 }
 
-/** Whether something is nested deeper than `MAX_DEPTH`; asks without going down itself. */
+/** Whether a value is nested deeper than `MAX_DEPTH`. Uses no recursion. */
 export function isTooDeep(value: unknown): boolean {
   let level: unknown[] = [value];
   for (let depth = 0; level.length > 0; depth++) {
@@ -80,7 +80,7 @@ function toJson(value: unknown): string {
 function sorted(value: unknown, field = ''): unknown {
   if (Array.isArray(value)) {
     const items: unknown[] = value.map((one) => sorted(one));
-    // Marathon gives them in no order; other lists mean theirs.
+    // Marathon returns these lists in any order. In other lists the order matters.
     return BY_ID.includes(field) && items.every(hasId) ? items.sort(byId) : items;
   }
   if (typeof value !== 'object' || value === null) return value;

@@ -3,19 +3,19 @@ import { objectAt, textAt } from '../archive/jsonValues';
 import { dumpId, type Definition } from '../archive/layout';
 import type { LeftOut } from '../archive/layout';
 
-/** Labels of a service with commands: `cluster-backup.dump`, or `cluster-backup.dump.NAME` where it has several. */
+/** The label with a dump command. A service with several dumps uses `cluster-backup.dump.NAME`. */
 const DUMP_LABEL = 'cluster-backup.dump';
 const LOAD_LABEL = 'cluster-backup.load';
-/** What a dump is called if its label has no name. */
+/** The name of a dump whose label has no name. */
 const ONLY = 'dump';
 
 const ALLOWED =
   'A name has up to 63 letters, digits, "_", "." and "-", and starts with a letter or digit';
 const name = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/, ALLOWED);
-/** Characters of a name that is not allowed which a message repeats. */
+/** How many characters of an invalid name a message shows. */
 const SHOWN = 100;
 
-/** `dumps` in a cluster's entry. */
+/** The field `dumps` in a cluster's configuration. */
 export const dumpsField = z
   .array(
     z.strictObject({
@@ -56,7 +56,10 @@ export interface DumpCommand {
   load: string | undefined;
 }
 
-/** The dumps of these services and containers, as their labels and the configuration say; the configuration wins. */
+/**
+ * Returns the dumps of these services and containers, from their labels and the configuration. The configuration takes
+ * precedence.
+ */
 export function dumpCommands(
   definitions: readonly Definition[],
   configured: Configured = [],
@@ -104,7 +107,7 @@ export function unknownDumps(
   };
 }
 
-/** Dump labels whose names are not allowed: their commands do not run. */
+/** Reports dump labels with invalid names. Their commands do not run. */
 export function misnamedDumps(definitions: readonly Definition[]): LeftOut {
   const misnamed = definitions.flatMap((definition) =>
     misnamedIn(labelsIn(definition)).map((given) => ({ service: definition.name, given })),
@@ -123,7 +126,7 @@ export function misnamedDumps(definitions: readonly Definition[]): LeftOut {
   };
 }
 
-/** Labels of the service and of its containers, or of a container that belongs to none. */
+/** Returns the labels of a service and its containers, or of a standalone container. */
 function labelsIn({ kind, value }: Definition): Readonly<Record<string, unknown>> {
   if (kind === 'container') return objectAt(value, 'Config', 'Labels');
   if (kind !== 'service') return {};
@@ -132,12 +135,12 @@ function labelsIn({ kind, value }: Definition): Readonly<Record<string, unknown>
   return { ...objectAt(container, 'Labels'), ...objectAt(spec, 'Labels') };
 }
 
-/** Whether labels ask for a dump, rightly or not. */
+/** Whether there is a dump label, valid or not. */
 export function hasDumpLabels(labels: Readonly<Record<string, unknown>>): boolean {
   return commandsIn(labels).length + misnamedIn(labels).length > 0;
 }
 
-/** The names in dump labels that are not allowed. */
+/** Returns the invalid names in dump labels. */
 function misnamedIn(labels: Readonly<Record<string, unknown>>): string[] {
   return Object.keys(labels)
     .filter((label) => label.startsWith(`${DUMP_LABEL}.`))
@@ -146,7 +149,6 @@ function misnamedIn(labels: Readonly<Record<string, unknown>>): string[] {
     .map((given) => given.slice(0, SHOWN));
 }
 
-/** Commands in labels. */
 function commandsIn(
   labels: Readonly<Record<string, unknown>>,
 ): Pick<DumpCommand, 'name' | 'command' | 'load'>[] {

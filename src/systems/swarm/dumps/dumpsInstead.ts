@@ -10,8 +10,8 @@ import { unnamedOf } from '../restore/unnamed';
 import { mountedVolumes, namesVolume } from '../volumes';
 
 /**
- * Offers the dumps of services that get no data from this restore, as a volume of theirs is not in the backup or can't be
- * restored. Databases need a moment until they accept a dump, so each is loaded by a restore of its own.
+ * Suggests the dumps of services that get no data from this restore, because one of their volumes is not in the backup
+ * or can't be restored. A database needs a moment before it accepts a dump, so dumps are loaded by a separate restore.
  */
 export function dumpsInstead(source: Source, changes: readonly PlannedChange[]): RestorePlanItem[] {
   const found = (source.manifest.dumps ?? []).flatMap((dump) => {
@@ -49,7 +49,7 @@ export function dumpsInstead(source: Source, changes: readonly PlannedChange[]):
   ];
 }
 
-/** Volumes of a service that come back without their data; undefined if it gets all of it. */
+/** Returns the volumes of a service that are restored without their data, or undefined if no data is missing. */
 function lostVolumes(
   user: Definition,
   source: Source,
@@ -66,7 +66,7 @@ function lostVolumes(
   const isRestored = (volume: Definition) => {
     const content = source.contents.get(volume.id);
     const isStored = content !== undefined && content.refused === undefined;
-    // What is stored elsewhere is there as soon as the volume is; memory starts empty in any case.
+    // External storage is available as soon as the volume exists, and tmpfs always starts empty.
     const needsNone = isInMemory(volume) || deviceOf(volume) !== undefined;
     if (!isStored) return needsNone;
     return !changes.some(

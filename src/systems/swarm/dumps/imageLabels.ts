@@ -9,8 +9,8 @@ import { hasDumpLabels } from './commands';
 const imageSchema = z.looseObject({ Config: labelledSchema.nullish() });
 
 /**
- * The definitions, with containers that have only their own labels. An engine mixes those of the image with them, and
- * whoever made the image does not decide what runs in a backup.
+ * Removes the labels that containers inherit from their image. The engine merges them with the container's labels, but
+ * the author of an image must not decide what runs during a backup.
  */
 export async function withoutImageLabels(
   definitions: readonly Definition[],

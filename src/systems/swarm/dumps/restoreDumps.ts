@@ -26,18 +26,20 @@ const KIND = 'dump';
 type Dump = NonNullable<SwarmManifest['dumps']>[number];
 type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | 'content'>;
 
-/** Answer of the plan with the command that reads a dump: that of the backup may be missing or outdated. */
+/**
+ * The key of the plan's answer that overrides the load command. The command in the backup may be missing or outdated.
+ */
 function loadAnswer({ service, name }: Dump): string {
   return `load:${service}/${name}`;
 }
 
-/** The dump with the command that the person has chosen for it. */
+/** Returns the dump with the load command that the user chose. */
 function withCommand(dump: Dump, { answers }: RestoreChoices): Dump {
   const load = answers?.[loadAnswer(dump)] || dump.load;
   return load === undefined ? dump : { ...dump, load };
 }
 
-/** Whether dumps are chosen, and nothing else. @throws `swarm.unknownItem` for dumps together with other objects */
+/** Whether only dumps are selected. @throws `swarm.unknownItem` for dumps together with other objects */
 export function areDumps(only: readonly ItemSelector[] | undefined): boolean {
   const dumps = (only ?? []).filter(({ kind }) => kind === KIND);
   if (dumps.length === 0) return false;
@@ -53,7 +55,7 @@ export function isOfDumps(changes: readonly PlannedChange[]): boolean {
   return changes.some(({ kind }) => kind === KIND);
 }
 
-/** What loading dumps into running services would do. Nothing is changed. */
+/** Plans loading dumps into running services. Changes nothing. */
 export async function planDumps(
   swarm: SwarmConnections,
   source: Source,
@@ -120,14 +122,14 @@ export async function planDumps(
       ),
     ],
     safety: {
-      // Without its volume, the dump has what the service contains now.
+      // If the volume is excluded, only a dump saves the service's current data.
       parts: ['definitions', 'volumes', ...(swarm.connection.excludeVolumes ? ['dumps'] : [])],
       only: [...services].map((name) => ({ kind: 'service', name })),
     },
   };
 }
 
-/** Loads dumps into running services, one after the other, while the backup streams by. */
+/** Loads dumps into running services, one after the other, while the backup is streamed. */
 export async function applyDumps(
   swarm: SwarmConnections,
   { changes, choices, content, stream }: Parameters<ItemisedAdapter['applyChanges']>[0],
@@ -172,7 +174,7 @@ function selectorOf({ id, service, name }: Dump) {
   return { id, kind: KIND, name: `${service}/${name}` };
 }
 
-/** Why a dump can't be loaded. @param refused as of a `SourceContent` */
+/** Returns why a dump can't be loaded. @param refused see `SourceContent` */
 function problemOf(
   dump: Dump,
   refused: string | undefined,
@@ -198,7 +200,7 @@ function problemOf(
 }
 
 interface LiveTasks {
-  /** A running task of the service of that name. */
+  /** Finds a running task of the service with this name. */
   of(service: string): RunningTask | undefined;
 }
 
@@ -248,7 +250,7 @@ async function loadInto(
       signal,
       input,
     });
-    // What it prints has to be read, or it would wait.
+    // The output must be read, or the command would block.
     const printed = running.output.resume();
     const over = new Promise<void>((resolve, reject) => {
       printed.once('end', resolve);
@@ -269,7 +271,7 @@ async function loadInto(
           if (code !== 0) {
             throw new Error(`"${load}" ended with exit code ${code}. ${errors}`.trim());
           }
-          // Some programs go on after an error, and end well.
+          // Some programs continue after an error, and exit with 0.
           const words = errors === '' ? '' : ` The command reported: ${errors}`;
           told({ id, result: 'done', message: `Loaded into service ${service}.${words}` });
         } catch (error) {

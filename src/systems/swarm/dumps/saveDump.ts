@@ -8,7 +8,7 @@ import { refuseOther } from '../restore/source';
 import type { ContentSink } from '../archive/walkArchive';
 import { open, rename, rm } from '../../../vault/patient';
 
-/** Answer of a restore's plan: writes dumps into this folder, and loads none. */
+/** The key of the plan's answer with a folder: dumps are written to it instead of being loaded. */
 export const DUMP_TO = 'dumpTo';
 
 /** The file that a dump is written to: `/srv/dumps/shop_db.dump`. */
@@ -16,7 +16,7 @@ export function dumpFile(folder: string, service: string, name: string): string 
   return join(folder, `${service}.${name}`);
 }
 
-/** Why a dump can't be written there, as a sentence. */
+/** Returns why a dump can't be written to this file, as a sentence. */
 export async function whyNotSaved(folder: string, file: string): Promise<string | undefined> {
   if (!isAbsolute(folder)) return `"${folder}" is not an absolute path.`;
   const isThere = await succeeds(stat(file));
@@ -48,7 +48,7 @@ export async function saveDump(
         refuseOther(id, summary, known);
         await handle.sync();
       } catch (error) {
-        // Nobody else deletes it: a content that has ended is not aborted.
+        // Delete the file here, because `abort` is not called after `end`.
         await handle.close();
         await rm(part, { force: true });
         throw error;

@@ -5,7 +5,7 @@ import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import { untilWritable } from '../../shared/untilWritable';
 import type { ContentSink } from '../archive/walkArchive';
 
-/** Seconds that an engine may take to unpack an image once all of it was sent. */
+/** How long an engine may take to unpack an image after it was sent. */
 const SETTLE_SECONDS = 600;
 
 /** Sends an image to every engine, as each may get tasks that need it. */
@@ -36,7 +36,7 @@ export function loadImage(
   });
   return {
     async write(chunk) {
-      // The bytes are only lent.
+      // Copy the chunk, because the caller reuses its buffer.
       const own = Buffer.from(chunk);
       await Promise.all(
         loads.map(async ({ body }) => {

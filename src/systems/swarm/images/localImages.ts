@@ -6,7 +6,7 @@ import { textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import { containerFacts } from '../containers/facts';
 
-/** An image that no registry has, as far as the engines know. */
+/** An image that is in no registry, according to the engines. */
 export interface LocalImage {
   name: string;
   /** Nodes that have it. */
@@ -14,11 +14,11 @@ export interface LocalImage {
 }
 
 /**
- * Finds the images of services that are in no registry. An engine notes the digest that a registry gave to an image, when
- * it is pulled or pushed; an image that was only built or loaded has none (moby `api/types/image`, RepoDigests).
+ * Finds the images of services that are in no registry. An engine records the registry's digest when an image is pulled
+ * or pushed. An image that was only built or loaded has none (moby `api/types/image`, RepoDigests).
  *
  * @param engines by the name of their node
- * @returns these images, and the names that no reached engine has
+ * @returns these images, and the names of images that no reachable engine has
  */
 export async function findLocalImages(
   definitions: readonly Definition[],
@@ -50,13 +50,13 @@ function imageName({ kind, value }: Definition): string | undefined {
   return textAt(value, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Image')?.replace(/@.*$/, '');
 }
 
-/** Undefined where the engine does not have the image. */
+/** Returns undefined if the engine does not have the image. */
 async function digestsOn(
   engine: DockerEngine,
   name: string,
   signal: AbortSignal,
 ): Promise<readonly string[] | undefined> {
-  // Only names that fit into a path; an engine would take others for a path of its own.
+  // Only names that are safe in a URL path: others could address a different endpoint.
   if (!/^[\w][\w.:/-]{0,510}$/.test(name)) return undefined;
   const request = { purpose: 'look for an image', signal };
   const path = `/images/${name}/json`;

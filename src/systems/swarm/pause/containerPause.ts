@@ -10,10 +10,10 @@ import type { PauseGuard } from './guard';
 import { recordLabel, unpauseCommand } from './records';
 import { settingFor } from './tooLong';
 
-/** Milliseconds for what must be done also after a cancel. */
+/** The timeout for requests that must also complete after a cancellation. */
 const MUST = 30_000;
 
-/** Where containers are paused, and who looks after them. */
+/** The engine on which containers are paused, with its helper containers and the guard. */
 export interface PausePlace {
   engine: DockerEngine;
   target: EngineTarget;
@@ -22,7 +22,9 @@ export interface PausePlace {
   guard: PauseGuard;
 }
 
-/** Containers of one engine that stand still until `end` is called, the time is up, or the backup is cancelled. */
+/**
+ * Keeps containers of one engine paused until `end` is called, the time limit is reached, or the backup is cancelled.
+ */
 export class ContainerPause {
   readonly #id = randomUUID();
   readonly #paused = new Set<RunningContainer>();
@@ -33,7 +35,7 @@ export class ContainerPause {
   #ending: Promise<void> | undefined;
   #whenOver: (() => void) | undefined;
   #removal: Promise<void> = Promise.resolve();
-  /** Why it ended before it was told to, as a sentence. */
+  /** Why the pause ended early, as a sentence. */
   cut: string | undefined;
 
   private constructor(
@@ -44,10 +46,10 @@ export class ContainerPause {
   ) {}
 
   /**
-   * Pauses containers. Before that, they are recorded on the engine, and the guard has agreed.
+   * Pauses containers, after recording them on the engine and getting the guard's confirmation.
    *
-   * @param limit seconds
-   * @throws where one of them can't be paused; all run then
+   * @param limitSeconds maximum duration of the pause
+   * @throws if a container can't be paused; all of them are then resumed
    */
   static async begin(
     place: PausePlace,
@@ -65,7 +67,7 @@ export class ContainerPause {
     return pause;
   }
 
-  /** Resumes all of them. Resolves when they run, or when the guard has taken over. */
+  /** Resumes all containers. Resolves when they run, or when the guard has taken over. */
   end(): Promise<void> {
     return (this.#ending ??= this.#end().finally(() => this.#whenOver?.()));
   }
@@ -107,7 +109,7 @@ export class ContainerPause {
 
   async #pause(container: RunningContainer): Promise<void> {
     this.#paused.add(container);
-    // Not cut short: what it did would not be known.
+    // Not cancellable, because the container's state would then be unknown.
     const signal = AbortSignal.timeout(MUST);
     const isOurs = await pauseContainer(this.place.engine, container, signal);
     if (!isOurs) this.#paused.delete(container);
@@ -161,7 +163,7 @@ export class ContainerPause {
     });
   }
 
-  /** Resolves when nothing of it is left on the engine. */
+  /** Ends the pause, and waits until its record is removed from the engine. */
   async gone(): Promise<void> {
     await this.end();
     await this.#removal;

@@ -3,27 +3,27 @@ import { containerSchema, ownName, type ListedContainer } from '../../shared/doc
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { EngineStatusError, isStatus } from '../../shared/docker/engine/errors';
 
-/** A container of an engine, as far as pausing it is concerned. */
+/** The properties of a container that matter for pausing. */
 export interface RunningContainer {
   id: string;
   name: string;
   /** Name of the service that it belongs to. */
   service: string | undefined;
-  /** False for one that is paused already, or about to start again. */
+  /** False if the container is already paused or is restarting. */
   isRunning: boolean;
-  /** It has a health check, which succeeded last time. */
+  /** The container has a health check, and the last one passed. */
   isHealthy: boolean;
   /** Names of the volumes that it can write to. */
   writes: ReadonlySet<string>;
-  /** Paths of the engine's machine that it can reach. */
+  /** The host paths that it mounts. */
   folders: readonly string[];
-  /** Ports of the engine's machine that it publishes itself. */
+  /** The host ports that it publishes itself. */
   ports: readonly number[];
 }
 
 type Mount = NonNullable<ListedContainer['Mounts']>[number];
 
-/** The containers that run on an engine, paused ones included. */
+/** Lists the running containers of an engine, including paused ones. */
 export async function runningContainers(
   engine: DockerEngine,
   signal: AbortSignal,
@@ -45,7 +45,7 @@ export async function runningContainers(
   });
 }
 
-/** The volume that a mount can write to, also where its folder is mounted by its path. */
+/** Returns the volume that a mount can write to, also for a bind mount of the volume's folder. */
 function writtenVolume({ Type, Name, Source, RW }: Mount): string | undefined {
   if (RW === false) return undefined;
   if (Type === 'bind') return /\/volumes\/([^/]+)\/_data(?:\/|$)/.exec(Source ?? '')?.[1];
@@ -55,7 +55,7 @@ function writtenVolume({ Type, Name, Source, RW }: Mount): string | undefined {
 /**
  * Pauses a container.
  *
- * @returns false for one that does not run, or that somebody else has paused
+ * @returns false if it is not running, or is already paused
  */
 export async function pauseContainer(
   engine: DockerEngine,
@@ -75,7 +75,7 @@ export async function pauseContainer(
 /**
  * Resumes a container.
  *
- * @returns false for one that is gone or not paused
+ * @returns false if it no longer exists, or is not paused
  */
 export async function unpauseContainer(
   engine: DockerEngine,
@@ -87,7 +87,7 @@ export async function unpauseContainer(
     await engine.json(`/containers/${id}/unpause`, { method: 'POST', ...request });
     return true;
   } catch (error) {
-    // An engine has no status of its own for that (moby daemon/unpause.go).
+    // The engine has no separate status code for this case (moby daemon/unpause.go).
     const isNotPaused =
       error instanceof EngineStatusError && /not paused/i.test(error.engineMessage);
     if (isNotPaused || isStatus(error, 404)) return false;

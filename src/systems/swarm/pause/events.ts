@@ -13,29 +13,29 @@ const eventSchema = z.looseObject({
   }),
 });
 
-/** Something that may write to a volume from now on. */
+/** An event after which a volume may be written to. */
 export type EngineEvent =
   | { kind: 'mounted'; volume: string; container: string }
   | { kind: 'started' | 'resumed'; container: string; name: string }
   | { kind: 'broken'; reason: string };
 
-/** Seconds until an engine has to say that it will tell its events, and to finish an event. */
+/** How long an engine may take to start the event stream, and to complete an event. */
 const ANSWER = 10;
-/** Characters of an event, which contains the labels of its container. */
+/** The maximum length of an event, which includes the labels of its container. */
 const LONGEST_EVENT = 4 << 20;
 
 type Listener = (event: EngineEvent) => void;
 
-/** The events of one engine, from the moment it is followed until it is closed. */
+/** A subscription to the events of one engine. */
 export class EngineEvents {
   readonly #listeners = new Set<Listener>();
   readonly #over = new AbortController();
-  /** Why nothing more is heard. */
+  /** Why the event stream ended. */
   broken: string | undefined;
 
   private constructor() {}
 
-  /** @throws what the engine says */
+  /** @throws the engine's error */
   static async follow(engine: DockerEngine, signal: AbortSignal): Promise<EngineEvents> {
     const events = new EngineEvents();
     // `mount` names the volume, and comes before the first process of the container starts (moby daemon/volumes_unix.go).
@@ -51,7 +51,7 @@ export class EngineEvents {
     return events;
   }
 
-  /** @returns what ends it */
+  /** @returns a function that removes the listener */
   listen(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
@@ -81,7 +81,7 @@ export class EngineEvents {
   }
 }
 
-/** Any time may pass between two lines, but not within a line. */
+/** Splits the stream into lines. The timeout applies within a line, not between lines. */
 async function* linesOf(body: Readable): AsyncGenerator<string> {
   let rest = '';
   const pace = new Pace(ANSWER * 1000);

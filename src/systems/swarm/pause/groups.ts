@@ -18,14 +18,15 @@ export interface VolumeGroup {
   live?: string;
 }
 
-/** Each volume by itself, read while containers run. */
+/** Returns one group per volume, for reading without a pause. */
 export function liveGroups(volumes: readonly Definition[]): VolumeGroup[] {
   return volumes.map((volume) => ({ volumes: [volume] }));
 }
 
 /**
- * Puts volumes into the smallest groups such that no container writes to two of them: a database may keep its log on a
- * second volume. Who writes is asked of each volume's own engine: what a manager says of a dead node is old.
+ * Puts volumes into the smallest groups such that no container writes to two groups: a database may keep its log on a
+ * second volume. Each volume's own engine is asked for the writers, because a manager's data about a dead node is
+ * outdated.
  */
 export async function pauseGroups(
   volumes: readonly Definition[],
@@ -74,7 +75,7 @@ export async function pauseGroups(
   return groups;
 }
 
-/** Volumes of one node: `volumes data and log on node1`. */
+/** Formats volumes of one node: `volumes data and log on node1`. */
 export function groupText(volumes: readonly Definition[]): string {
   const node = volumes[0]?.node;
   const names = listText(volumes.map(({ name }) => name));
@@ -84,7 +85,7 @@ export function groupText(volumes: readonly Definition[]): string {
 /** Types of mounts whose data is on the engine’s own machine. */
 const LOCAL = /^(?:|none|bind|tmpfs|ext[234]|xfs|btrfs|zfs|f2fs|overlay)$/;
 
-/** Names data that several nodes can write to; undefined for a folder of one machine. */
+/** Returns a key for storage that several nodes can write to, or undefined for local storage. */
 function shareOf({ name, value }: Pick<Definition, 'name' | 'value'>): string | undefined {
   const { Driver, Options } = volumeSchema.parse(value);
   if (Driver !== 'local') return `${Driver} ${name}`;
@@ -95,10 +96,10 @@ function shareOf({ name, value }: Pick<Definition, 'name' | 'value'>): string | 
 }
 
 /**
- * Tells why a volume can't be kept from being written to by pausing containers of its own node.
+ * Checks whether containers on other nodes can write to a volume, so that pausing on its own node is not enough.
  *
- * @param containers those that run on each engine
- * @returns a sentence; undefined where nobody else can write to it
+ * @param containers the running containers of each engine
+ * @returns the reason as a sentence, or undefined if there are no such writers
  */
 function whySharedElsewhere(
   volume: Definition,

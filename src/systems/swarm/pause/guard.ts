@@ -4,16 +4,16 @@ import { dirname, join } from 'node:path';
 import { throwIfCancelled } from '../../../core/errors';
 import type { GuardReply, GuardRequest, PauseNotice } from './guardMessages';
 
-/** Milliseconds until the guard has to answer, besides those for its connection. */
+/** How long the guard may take to reply, in addition to its connection timeout. */
 const ANSWER = 10_000;
 
 const PROGRAM = 'pauseGuard.worker.js';
-/** Where the program lies: in the package, and among files that are built one by one. */
+/** The path of the worker in the package, and in a build with one output per file. */
 const PLACES = [join(__dirname, '..', 'workers', PROGRAM), join(__dirname, PROGRAM)];
 
 /**
- * A process of its own that resumes paused containers when this one dies or takes too long. It is in a session of its
- * own, so that what ends this process does not end it, too.
+ * A separate process that resumes paused containers if this process dies or takes too long. It runs in its own session,
+ * so that a signal to this process does not end it too.
  */
 export class PauseGuard {
   readonly #process: ChildProcess;
@@ -21,14 +21,14 @@ export class PauseGuard {
   readonly #whenEnded = new Set<() => void>();
   #ended: string | undefined;
 
-  /** @param env with it, ssh is found, and finds its agent */
+  /** @param env needed to find ssh and its agent */
   constructor(env: Readonly<Record<string, string | undefined>>) {
     const program = PLACES.find(existsSync);
     if (program === undefined) throw new Error(`${PLACES[0] ?? PROGRAM} is missing`);
     const { NODE_OPTIONS: _, ...rest } = env;
     this.#process = spawn(process.execPath, [program], {
       cwd: dirname(program),
-      // An editor's program is Node only when asked to be.
+      // Makes the editor's executable run as Node.
       env: { ...rest, ELECTRON_RUN_AS_NODE: '1' },
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
       detached: true,
@@ -42,10 +42,10 @@ export class PauseGuard {
   }
 
   /**
-   * Tells it which containers are about to be paused. Only when this resolves, they may be.
+   * Sends the guard the containers that will be paused. Pause them only after this resolves.
    *
-   * @param whenEnded called when the guard ends before `over`
-   * @throws why it can't guard them
+   * @param onExit called if the guard exits before `reportResumed`
+   * @throws if the guard can't watch them
    */
   async announce(notice: PauseNotice, whenEnded: () => void, signal: AbortSignal): Promise<void> {
     const { id, engine } = notice;
@@ -71,25 +71,25 @@ export class PauseGuard {
     this.#whenEnded.add(whenEnded);
   }
 
-  /** All containers of a pause run again. */
+  /** Reports that all containers of a pause run again. */
   over(id: string, whenEnded: () => void): void {
     this.#whenEnded.delete(whenEnded);
     this.#send({ type: 'over', id });
   }
 
-  /** Leaves it to the guard to resume them. */
+  /** Lets the guard resume the containers. */
   handOver(id: string): void {
     this.#send({ type: 'resume', id });
   }
 
-  /** It ends by itself as soon as everything runs. */
+  /** Disconnects. The guard exits as soon as all containers run. */
   close(): void {
     if (this.#process.connected) this.#process.disconnect();
     this.#process.unref();
   }
 
   #send(request: GuardRequest): void {
-    // Whether it is still there, its end tells.
+    // Send errors are ignored: the exit event reports a dead guard.
     if (this.#process.connected) this.#process.send(request, () => undefined);
   }
 

@@ -2,24 +2,24 @@ import type { EngineTarget } from '../../shared/docker/engine/target';
 
 /** Containers that are about to be paused. */
 export interface PauseNotice {
-  /** Names this pause. */
+  /** The ID of this pause. */
   id: string;
   engine: EngineTarget;
   containers: { id: string; name: string }[];
-  /** Id of the container that records the pause on the engine; removed when all run. */
+  /** The ID of the container that records the pause on the engine. It is removed when all containers run again. */
   record: string;
-  /** Milliseconds after which they have to run again. */
+  /** The maximum duration of the pause, in milliseconds. */
   limit: number;
 }
 
-/** What the guard is told. */
+/** A message to the guard. */
 export type GuardRequest =
   | ({ type: 'pause' } & PauseNotice)
   /** All containers of a pause run again, and its record is removed. */
   | { type: 'over'; id: string }
-  /** They could not all be resumed: the guard goes on trying. */
+  /** Some containers could not be resumed: the guard keeps trying. */
   | { type: 'resume'; id: string };
 
-/** What the guard answers to a notice: only after `ready`, containers are paused. */
+/** The guard's reply to an announcement. Containers are paused only after `ready`. */
 export type GuardReply =
   { type: 'ready'; id: string } | { type: 'failed'; id: string; message: string };

@@ -6,9 +6,8 @@ import type { DockerEngine } from '../../shared/docker/engine/engine';
 import type { RunningContainer } from './containers';
 
 const SECOND = 1e9;
-/** Milliseconds between two looks at a container. */
 const LOOK = 500;
-/** Longest time, in milliseconds, that a backup waits for a health check. */
+/** How long a backup waits for a health check at most. */
 const PATIENCE = 300_000;
 
 const inspectSchema = z.looseObject({
@@ -28,19 +27,19 @@ const inspectSchema = z.looseObject({
 });
 
 /**
- * Watches containers after a pause until their health checks succeed again. A paused container is unhealthy (moby
- * daemon/health.go), and the swarm is told only of changes: it never replaces one that stays so.
+ * Watches containers after a pause until their health checks pass again. A paused container is unhealthy (moby
+ * daemon/health.go), and the swarm only reacts to changes, so it never replaces a container that stays unhealthy.
  */
 export class HealthWatch {
   readonly #watched = new Set<Promise<void>>();
 
   constructor(
     private readonly context: RunContext,
-    /** Told of each container that stays unhealthy. */
+    /** Called for each container that stays unhealthy. */
     private readonly note: (text: string) => void,
   ) {}
 
-  /** Begins to watch those that were healthy before. */
+  /** Starts watching the containers that were healthy before the pause. */
   watch(engine: DockerEngine, node: string, containers: readonly RunningContainer[]): void {
     for (const container of containers.filter(({ isHealthy }) => isHealthy)) {
       const watched = this.#untilHealthy(engine, node, container)
@@ -55,7 +54,7 @@ export class HealthWatch {
     }
   }
 
-  /** Resolves when it is known of all of them. */
+  /** Resolves when there is a result for every container. */
   async close(): Promise<void> {
     if (this.#watched.size === 0) return;
     this.context.progress({ phase: 'Waiting for health checks' });
@@ -74,7 +73,7 @@ export class HealthWatch {
       const { State, Config } = await engine.json(`/containers/${id}/json`, request, inspectSchema);
       if (State.Running !== true || State.Health?.Status === 'healthy') return;
       const { Interval, Timeout, Retries } = Config.Healthcheck ?? {};
-      // What is not set is the engine’s default (moby daemon/health.go).
+      // Unset values have the engine’s defaults (moby daemon/health.go).
       const interval = (Interval || 30 * SECOND) / 1e6;
       const limit = interval * ((Retries || 3) + 1) + (Timeout || 30 * SECOND) / 1e6;
       if (Date.now() - began > Math.min(limit, PATIENCE)) break;

@@ -3,24 +3,24 @@ import { BLOCK, giveBack } from '../../../core/lentBlocks';
 import type { Log, Scratch } from '../../../core/ports';
 import type { ContentWriter, SwarmArchiveWriter } from '../archive/archiveWriter';
 
-/** Bytes that are read back at once. */
+/** How many bytes are read back at once. */
 const PIECE = 1 << 16;
 
-/** A content whose bytes wait for the archive. */
+/** A content that is spooled and not yet in the archive. */
 interface Held {
   writer: () => ContentWriter;
-  /** Where its bytes begin. */
+  /** The offset of its first byte in the spool. */
   from: number;
   end?: () => Promise<void>;
 }
 
 /**
- * Takes contents as fast as an engine gives them, and writes them into the archive later: a paused container waits for no
- * vault, check or encryption.
+ * Spools contents to a temporary file as fast as the engine sends them, and writes them to the archive later. So a
+ * paused container never waits for the vault, verification or encryption.
  */
 export class HeldContents {
   readonly #held: Held[] = [];
-  /** Small pieces are gathered, so that each write is worth its way. */
+  /** Collects small chunks, to avoid many small writes. */
   readonly #gathered = Buffer.allocUnsafe(BLOCK);
   #filled = 0;
   #stored = 0;
@@ -32,7 +32,7 @@ export class HeldContents {
     private readonly scratch: Scratch,
   ) {}
 
-  /** @returns undefined where nothing can be kept: contents go straight into the archive then */
+  /** @returns undefined if there is no temporary file: contents then go straight into the archive */
   static open(
     archive: Pick<SwarmArchiveWriter, 'content'>,
     scratch: (() => Scratch) | undefined,
@@ -52,13 +52,13 @@ export class HeldContents {
     return this.#isHolding;
   }
 
-  /** @returns itself; undefined where no container waits */
+  /** @returns this spool, or undefined if no container is paused */
   during(isPaused: () => boolean): HeldContents | undefined {
     this.#isPaused = isPaused;
     return isPaused() ? this : undefined;
   }
 
-  /** As that of the archive. While bytes are kept, its end resolves after `release`. */
+  /** Like `content` of the archive. While spooling, `end` resolves only after `flush`. */
   content(folder: string): ContentWriter {
     let opened: ContentWriter | undefined;
     const writer = () => (opened ??= this.archive.content(folder));
@@ -83,7 +83,7 @@ export class HeldContents {
     };
   }
 
-  /** Writes what was kept into the archive. What comes from now on goes there at once. */
+  /** Writes the spooled contents to the archive. Later data goes there directly. */
   async release(): Promise<void> {
     if (!this.#isHolding) return;
     this.#isHolding = false;
@@ -106,7 +106,7 @@ export class HeldContents {
     return this.#stored + this.#filled;
   }
 
-  /** @returns false where there is no room for it */
+  /** @returns false if there is no space for the chunk */
   async #keep(chunk: Uint8Array): Promise<boolean> {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
     try {
@@ -130,7 +130,7 @@ export class HeldContents {
     return true;
   }
 
-  /** The next bytes, as many as lie together. */
+  /** Reads the next contiguous range of bytes. */
   #read(from: number, to: number): Buffer {
     if (from >= this.#stored) {
       return this.#gathered.subarray(from - this.#stored, to - this.#stored);

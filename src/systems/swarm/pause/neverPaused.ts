@@ -8,13 +8,13 @@ import { matchesName } from '../leftOut';
 import type { RunningContainer } from './containers';
 import { ownContainerIds } from './ownContainer';
 
-/** Which containers are never paused, because a backup could not go on without them. */
+/** Describes the containers that are never paused, because the backup depends on them. */
 export interface PauseRules {
-  /** Ids of this program's own container, or their beginnings. */
+  /** IDs or ID prefixes of the container that this program runs in. */
   own: readonly string[];
   /** Paths of engines' sockets. */
   sockets: readonly string[];
-  /** Ports that something is reached through, and what. */
+  /** The ports that the backup connects to, and what each is for. */
   ports: ReadonlyMap<number, string>;
   /** Ports that the swarm publishes for a service, by its name. */
   published: ReadonlyMap<string, readonly number[]>;
@@ -33,9 +33,9 @@ const serviceSchema = z.looseObject({
 });
 
 /**
- * @param targets how the engines are reached
+ * @param targets the connections to the engines
  * @param vault folder of the vault
- * @param definitions of the cluster: its services among them
+ * @param definitions of the cluster, including its services
  */
 export async function pauseRules(
   targets: readonly EngineTarget[],
@@ -68,7 +68,7 @@ export async function pauseRules(
   return { own: await ownContainerIds(), sockets, ports, published, names };
 }
 
-/** Why a container is never paused, as a sentence; undefined for one that may be. */
+/** Returns why a container is never paused, as a sentence, or undefined if it may be paused. */
 export function whyNeverPaused(
   { id, name, service, folders, ports }: RunningContainer,
   rules: PauseRules,
@@ -101,9 +101,9 @@ const PORTS: Readonly<Record<string, number>> = {
 };
 
 /**
- * The port of the server that a folder is mounted from; undefined for a folder of this machine.
+ * Returns the port of the server that a folder is mounted from, or undefined for a local folder.
  *
- * @param mounts what `/proc/self/mounts` says; it does not exist on other systems than Linux
+ * @param mounts the content of `/proc/self/mounts`, which exists only on Linux
  */
 export async function mountPort(
   folder: string,
@@ -115,7 +115,7 @@ export async function mountPort(
   for (const line of (await mounts).split('\n')) {
     const [, at = '', type = '', options = ''] = line.split(' ').map(unescaped);
     const isAbove = path === at || path.startsWith(at.endsWith('/') ? at : `${at}/`);
-    // Of two at the same place, the later one is seen.
+    // Of two mounts at the same path, the later one is visible.
     if (at === '' || !isAbove || at.length < longest.length) continue;
     longest = at;
     const given = /(?:^|,)port=([1-9]\d*)/.exec(options)?.[1];
@@ -124,7 +124,7 @@ export async function mountPort(
   return port;
 }
 
-/** Blanks and the like are written as three octal digits (getmntent(3)). */
+/** Spaces and similar characters are written as three octal digits (getmntent(3)). */
 function unescaped(field: string): string {
   return field.replace(/\\([0-7]{3})/g, (_, digits: string) =>
     String.fromCharCode(parseInt(digits, 8)),

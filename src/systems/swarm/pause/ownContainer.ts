@@ -2,12 +2,12 @@ import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 
 const ID = /[0-9a-f]{64}/;
-/** Files that an engine mounts into each of its containers, from a folder that is called by the container's id. */
+/** Files that an engine mounts into each container, from a folder named after the container's ID. */
 const MOUNTED = new Set(['/etc/hostname', '/etc/hosts', '/etc/resolv.conf']);
 
 /**
- * Ids of the container that this program runs in, or their beginnings; none where it runs in none. Each sign alone may be
- * missing: the name of the machine can be chosen, and a group of processes may be hidden.
+ * Returns IDs or ID prefixes of the container that this program runs in, if any. It uses several sources, because the
+ * hostname can be changed and the cgroup may be hidden.
  */
 export async function ownContainerIds(
   read: (path: string) => Promise<string> = (path) => readFile(path, 'utf8'),

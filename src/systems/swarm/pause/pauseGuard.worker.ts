@@ -6,18 +6,18 @@ import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { unpauseContainer } from './containers';
 import type { GuardReply, GuardRequest, PauseNotice } from './guardMessages';
 
-// Runs next to a backup, in a session of its own, and resumes the containers that the backup has paused: when the backup
-// dies in whichever way, and when it takes longer than it may.
+// Runs next to a backup, in its own session. It resumes the paused containers if the backup dies or exceeds its time
+// limit.
 
-/** Milliseconds that a backup may be late by itself. */
+/** Extra time for the backup to resume the containers itself. */
 const GRACE = 250;
-/** Milliseconds between two tries. */
 const AGAIN = 100;
-/** How long it is looked after a container that runs: the backup’s last request may still be on its way to the engine. */
+/**
+ * How long to keep resuming a running container: the backup’s last pause request may still be on its way to the engine.
+ */
 const LATE = 5_000;
-/** When to give up on an engine that does not answer. The record on it stays. */
+/** When to give up on an engine that does not respond. Its pause record is kept. */
 const GIVE_UP = 600_000;
-/** Milliseconds for one request. */
 const REQUEST = 5_000;
 
 interface Pause extends Pick<PauseNotice, 'containers' | 'record'> {
@@ -26,7 +26,7 @@ interface Pause extends Pick<PauseNotice, 'containers' | 'record'> {
   resuming?: Promise<void>;
 }
 
-// Only this process was meant, none that it starts.
+// The variable is meant for this process only, not for its children.
 delete process.env['ELECTRON_RUN_AS_NODE'];
 const engines = new Map<string, DockerEngine>();
 const pauses = new Map<string, Pause>();
@@ -36,7 +36,7 @@ async function prepare({ id, engine: target, containers, record, limit }: PauseN
   const engine = engines.get(target.where) ?? openEngine(target, process.env);
   engines.set(target.where, engine);
   try {
-    // It does not run, so this changes nothing, and tells whether this process may resume containers there.
+    // The record container does not run, so this changes nothing. It tests whether this process may resume containers.
     const signal = AbortSignal.timeout(target.timeouts.connect + REQUEST);
     await unpauseContainer(engine, { id: record, name: 'record' }, signal);
     const timer = setTimeout(() => void resume(id), limit + GRACE);
@@ -91,5 +91,5 @@ process.on('message', (message: GuardRequest) => {
 process.on('disconnect', () => {
   void Promise.all([...pauses.keys()].map(resume)).then(() => process.exit());
 });
-// Whoever ends the backup may end this too; it leaves only when everything runs.
+// A signal for the backup may reach this process too. It exits only when all containers run.
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, () => undefined);

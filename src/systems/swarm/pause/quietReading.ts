@@ -17,28 +17,27 @@ import { readRecords, resumeLeft } from './records';
 import { whyTooLong } from './tooLong';
 import { usersOf, VolumeWatch } from './volumeWatch';
 
-/** Milliseconds between two looks at the pause of another backup. */
+/** How often the pause of another backup is checked. */
 const LOOK = 250;
 
-/** What it takes to pause containers. */
 export interface QuietOptions {
   connections: SwarmConnections;
   rules: PauseRules;
   engineOf: (volume: VolumeGroup['volumes'][number]) => DockerEngine;
   helpers: (engine: DockerEngine) => HelperContainers;
-  /** By the volume’s id; those that an engine does not tell are missing. */
+  /** By volume ID. Sizes that an engine does not report are missing. */
   sizes: Promise<ReadonlyMap<string, VolumeSize>>;
   note: (text: string) => void;
 }
 
-/** Something that keeps a group of volumes from being written to. */
+/** The pause and the watch that protect a group of volumes from writes. */
 interface Quiet {
   engine: DockerEngine;
   watch: VolumeWatch;
   pause: ContainerPause | undefined;
 }
 
-/** Reads volumes while nothing writes to them: containers that do are paused for that long. */
+/** Reads volumes while nothing writes to them, by pausing the containers that do. */
 export class QuietReading {
   readonly #events = new Map<DockerEngine, Promise<EngineEvents>>();
   readonly #pauses: ContainerPause[] = [];
@@ -53,9 +52,9 @@ export class QuietReading {
   }
 
   /**
-   * @param read reads the volumes, and calls `done` when their last byte has come; `isPaused` tells whether containers
-   * wait for it
-   * @returns why they count as read live, in a sentence; undefined where nothing wrote to them
+   * @param read reads the volumes, and calls `done` after their last byte; `isPaused` returns whether containers are
+   *   waiting
+   * @returns why the volumes count as read live, as a sentence, or undefined if nothing wrote to them
    */
   async read(
     group: VolumeGroup,
@@ -86,7 +85,7 @@ export class QuietReading {
     return end();
   }
 
-  /** Resolves when nothing is paused, and nothing is left of it on an engine. */
+  /** Resolves when all containers run again and all pause records are removed. */
   async close(): Promise<void> {
     await Promise.all(this.#pauses.map((pause) => pause.gone()));
     this.#guard?.close();
@@ -95,12 +94,12 @@ export class QuietReading {
     }
   }
 
-  /** Waits for the health checks of what was paused. */
+  /** Waits for the health checks of the containers that were paused. */
   healthy(): Promise<void> {
     return this.#health.close();
   }
 
-  /** @returns why it can't be done, as a sentence */
+  /** @returns the write guard, or a sentence that says why containers can't be paused */
   async #begin(group: VolumeGroup): Promise<Quiet | string> {
     const { signal, progress } = this.context;
     const [volume] = group.volumes;
@@ -161,7 +160,7 @@ export class QuietReading {
     return pause;
   }
 
-  /** @returns why it was not quiet all the time */
+  /** @returns why something may have written to the volumes */
   async #end({ engine, watch, pause }: Quiet): Promise<string | undefined> {
     const { signal } = this.context;
     try {
@@ -175,7 +174,7 @@ export class QuietReading {
     return pause?.cut ?? watch.problem;
   }
 
-  /** Another backup may have paused them: waits for its end, and ends one that was cut off. */
+  /** Waits for the pauses of other backups, and ends those that were abandoned. */
   async #untilOthersEnd(engine: DockerEngine): Promise<void> {
     const { signal, progress } = this.context;
     for (;;) {

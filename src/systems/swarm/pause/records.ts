@@ -9,7 +9,7 @@ import { containerSchema } from '../../shared/docker/cluster/wire';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { unpauseContainer } from './containers';
 
-/** Milliseconds for what must be done also after a cancel. */
+/** The timeout for requests that must also complete after a cancellation. */
 const MUST = 30_000;
 
 const recordSchema = z.object({
@@ -18,18 +18,18 @@ const recordSchema = z.object({
   until: z.iso.datetime({ offset: true }),
   containers: z.array(z.object({ id: z.string().regex(/^[0-9a-f]+$/), name: z.string() })),
 });
-/** What a backup writes on an engine before it pauses containers there, in case that its machine is lost. */
+/** A record that a backup writes on an engine before it pauses containers, in case the backup's machine is lost. */
 export type PauseRecord = z.infer<typeof recordSchema> & {
-  /** The backup's run, as its journal names it. */
+  /** The ID of the backup's run in its journal. */
   run?: string | undefined;
 };
 
-/** The label of the container that keeps a record. */
+/** Returns the label of the container that stores a record. */
 export function recordLabel(record: Omit<PauseRecord, 'run'>): Record<string, string> {
   return { [PAUSED_LABEL]: JSON.stringify(record) };
 }
 
-/** The pauses that are recorded on an engine, by the id of the container that keeps the record. */
+/** Reads the pause records of an engine, by the ID of the container that stores each. */
 export async function readRecords(
   engine: DockerEngine,
   signal: AbortSignal,
@@ -61,9 +61,9 @@ export interface LeftPause {
 }
 
 /**
- * The pauses that backups left behind, on all engines that answer.
+ * Finds the abandoned pauses on all reachable engines.
  *
- * @param dead runs that are known to have been cut off: their pauses need not be over by the clock
+ * @param deadRuns runs that are known to be interrupted: their pauses count even before they expire
  */
 export async function leftPauses(
   { all }: Pick<ReachedEngines, 'all'>,
@@ -81,12 +81,12 @@ export async function leftPauses(
   return found.flat();
 }
 
-/** Resumes containers by hand, on their node. */
+/** Returns the command that resumes containers manually, on their node. */
 export function unpauseCommand(names: readonly string[]): string {
   return `docker unpause ${names.map(shellWord).join(' ')}`;
 }
 
-/** Says what a backup left paused, and how to resume it by hand. */
+/** Describes what a backup left paused, and how to resume it manually. */
 export function leftText({ node, record }: LeftPause): string {
   const names = record.containers.map(({ name }) => name);
   return (
@@ -95,7 +95,7 @@ export function leftText({ node, record }: LeftPause): string {
   );
 }
 
-/** Resumes the containers of pauses that were left behind. @returns what was done, for people */
+/** Resumes the containers of abandoned pauses. @returns messages about what was done */
 export async function resumeLeft(
   left: readonly LeftPause[],
   { progress }: Pick<RunContext, 'progress'>,

@@ -3,14 +3,13 @@ import type { Definition } from '../archive/layout';
 import type { VolumeSize } from '../volumes';
 import type { RunningContainer } from './containers';
 
-/** Bytes a second that an engine gives of a volume at least, as a rule. */
+/** The usual minimum speed at which an engine sends a volume. */
 const SPEED = 100e6;
 
 /**
- * Why containers are not paused, as a sentence: reading the volumes would take longer than is allowed.
+ * Returns a sentence if reading the volumes would take longer than a pause may last.
  *
- * @param sizes by the volume’s id; those that are missing count as empty
- * @param limit seconds
+ * @param sizes by volume ID; missing volumes count as empty
  */
 export function whyTooLong(
   volumes: readonly Definition[],
@@ -25,7 +24,7 @@ export function whyTooLong(
   return `Reading it would pause ${names} for about ${counted(seconds, 'second')}, and the limit is ${limit}. ${settingFor(seconds)}`;
 }
 
-/** The setting that allows a pause of so many seconds. */
+/** Returns a hint with the setting that allows a pause of this length. */
 export function settingFor(seconds: number): string {
   return `To allow more, set "timeouts": { "pause": ${seconds} } in the cluster’s entry.`;
 }

@@ -1,7 +1,7 @@
 import type { EngineEvents } from './events';
 import type { RunningContainer } from './containers';
 
-/** Notes whether something may have written to volumes of an engine while they were read. */
+/** Detects whether something may have written to volumes of an engine while they were read. */
 export class VolumeWatch {
   readonly #names = new Map<string, string>();
   readonly #stop: () => void;
@@ -28,15 +28,15 @@ export class VolumeWatch {
     });
   }
 
-  /** Containers that use the volumes and stand still. */
+  /** The IDs of the paused containers that use the volumes. */
   #quiet: ReadonlySet<string> = new Set();
 
-  /** @param before the containers that used the volumes when the reading began: all of them stand still */
+  /** @param before the containers that use the volumes when reading starts; all of them are paused */
   began(before: readonly RunningContainer[]): void {
     this.#quiet = new Set(before.map(({ id }) => id));
   }
 
-  /** Compares what uses the volumes now, and stops listening. */
+  /** Checks which containers use the volumes now, and stops listening. */
   ended(after: readonly RunningContainer[]): void {
     this.#stop();
     const writer = usersOf(after, this.volumes).find(
@@ -47,12 +47,12 @@ export class VolumeWatch {
     this.#note(writer.id, 'started');
   }
 
-  /** To be called where nothing is to be compared any more. */
+  /** Stops listening without a final check. */
   stop(): void {
     this.#stop();
   }
 
-  /** What happened meanwhile, in a sentence; undefined where nothing did. */
+  /** What happened during the read, as a sentence, or undefined if nothing did. */
   get problem(): string | undefined {
     if (this.#disturbance !== undefined) {
       const { container, what } = this.#disturbance;
@@ -68,7 +68,7 @@ export class VolumeWatch {
   }
 }
 
-/** Those of the containers that can write to one of the volumes. */
+/** Returns the containers that can write to one of the volumes. */
 export function usersOf(
   containers: readonly RunningContainer[],
   volumes: ReadonlySet<string>,

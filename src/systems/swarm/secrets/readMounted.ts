@@ -9,18 +9,18 @@ import { withTimeLimit } from '../../shared/timeLimit';
 import type { RunHelpers } from '../../shared/docker/cluster/helperContainers';
 import { secretFiles } from '../containers/mountedFiles';
 
-/** Bytes that a secret may have (swarmkit api/validation/secrets.go). */
+/** The maximum size of a secret (swarmkit api/validation/secrets.go). */
 export const MAX_SECRET_BYTES = 512_000;
-/** Seconds that reading one may take. */
+/** The timeout for reading one secret. */
 const PATIENCE = 15;
 /** Programs that print a file; images without a shell often have none. */
 const READERS = [['cat'], ['/bin/busybox', 'cat']] as const;
 
-/** Values of secrets, and why others have none. */
+/** The values of secrets, and the reasons for missing ones. */
 export interface SecretValues {
   /** By the ID of the secret. */
   values: Map<string, Buffer>;
-  /** By its ID: a sentence. */
+  /** The reason as a sentence, by the ID of the secret. */
   missing: Map<string, string>;
 }
 
@@ -99,7 +99,7 @@ async function readFrom(
       const bytes = await firstBytes(running.output);
       const { code, errors } = await running.end();
       if (code === 0 && bytes.length > 0) return bytes;
-      // An engine tells with these codes that there is no such program.
+      // These exit codes mean that the program does not exist.
       const isAbsent = code === 126 || code === 127;
       reason = isAbsent
         ? 'The images that mount it have no program that can read a file.'

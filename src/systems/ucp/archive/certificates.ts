@@ -2,29 +2,29 @@ import { X509Certificate } from 'node:crypto';
 import { isIPv6 } from 'node:net';
 import type { UcpCertificate } from './layout';
 
-/** A file of certificates is far smaller; what is larger is something else. */
+/** Certificate files are far smaller. A larger file is something else. */
 export const MAX_PEM_BYTES = 64 * 1024;
-/** Certificates that are kept of one archive. A real one has some dozens. */
+/** A real archive has a few dozen certificates. */
 const MAX_CERTIFICATES = 2000;
 const MAX_TEXT = 1000;
 const MAX_NAMES = 200;
-/** Authorities that are handed on for connections to what is restored. */
+/** The maximum number of CAs that are passed on for connections to the restored cluster. */
 const MAX_AUTHORITIES = 20;
 
 const BLOCK = /-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----/g;
 const SERVER_VOLUME = 'ucp-controller-server-certs/';
-/** Sign what the controllers present, unless certificates of one's own were brought in. */
+/** The CAs in these volumes sign the controllers' certificates, unless custom certificates were installed. */
 const AUTHORITY_VOLUMES: readonly string[] = [SERVER_VOLUME, 'ucp-client-root-ca/'];
 
-/** True for the names under which the product keeps certificates. */
+/** Whether a file may contain certificates, judging by its name and size. */
 export function isCertificateFile(path: string, size: number): boolean {
   return size > 0 && size <= MAX_PEM_BYTES && /\.(pem|crt|cer|cert)$/i.test(path);
 }
 
-/** The certificates of an archive. Private keys that stand beside them are not kept. */
+/** Collects the certificates of an archive. Private keys in the same files are not kept. */
 export class Certificates {
   readonly found: UcpCertificate[] = [];
-  /** In the controller's own certificate. */
+  /** The names in the controller's certificate. */
   names: string[] = [];
   /** Files with a certificate that can't be read. */
   readonly unreadable: string[] = [];
@@ -35,7 +35,7 @@ export class Certificates {
     return [...this.authorities.values()];
   }
 
-  /** Takes a whole file. */
+  /** Adds the certificates of a complete file. */
   add(path: string, content: Buffer): void {
     for (const [pem] of content.toString('latin1').matchAll(BLOCK)) {
       if (this.found.length >= MAX_CERTIFICATES) return;
@@ -85,12 +85,12 @@ function parse(
       fingerprint: x509.fingerprint256,
     };
   } catch {
-    // Not X.509, or a time that is none.
+    // Not X.509, or an invalid time.
     return undefined;
   }
 }
 
-/** Node gives one attribute a line; absent for an empty name. */
+/** Node returns one attribute per line, and undefined for an empty name. */
 function distinguishedName(text: string | undefined): string {
   return (text ?? '').trim().split('\n').join(', ').slice(0, MAX_TEXT);
 }
@@ -98,12 +98,12 @@ function distinguishedName(text: string | undefined): string {
 /** DNS names and addresses of `DNS:a, IP Address:10.0.0.1, DNS:"odd, one"`. */
 function alternativeNames(text: string | undefined): string[] {
   const names: string[] = [];
-  // Node puts names with unusual characters into JSON quotes, so that none can pass for two.
+  // Node puts names with unusual characters in JSON quotes, so that one name can't look like two.
   const name = /(?:^|, )([A-Za-z ]+):("(?:[^"\\]|\\.)*"|[^,]*)/g;
   for (const [, kind, value = ''] of (text ?? '').matchAll(name)) {
     if (kind !== 'DNS' && kind !== 'IP Address') continue;
     const plain = value.replace(/^"(.*)"$/, '$1').slice(0, MAX_TEXT);
-    // OpenSSL writes FD00:0:0:0:0:0:0:1 for what everybody calls fd00::1.
+    // OpenSSL writes fd00::1 as FD00:0:0:0:0:0:0:1.
     names.push(isIPv6(plain) ? new URL(`http://[${plain}]`).hostname.slice(1, -1) : plain);
     if (names.length >= MAX_NAMES) break;
   }

@@ -8,12 +8,12 @@ import type { Certificates } from './certificates';
 import { notUcp, UcpContents } from './contents';
 import { ruleProblem, type UcpRule, type UcpVolume } from './layout';
 
-/** Enough of a file to say what else it is. */
+/** Enough bytes to detect the file type. */
 const HEAD_BYTES = 2 * BLOCK;
 
 /**
- * Checks a backup of UCP or MKE in one pass and constant memory while its bytes go by: the tar to its end, nothing in
- * it that should not be put back, the vendor's rule of a sound backup.
+ * Verifies a backup of UCP or MKE as a stream, in constant memory: the tar is complete, has no unsafe entries, and
+ * meets the vendor's rule for valid backups.
  */
 export class UcpChecker implements SnapshotChecker {
   private readonly contents = new UcpContents();
@@ -38,7 +38,7 @@ export class UcpChecker implements SnapshotChecker {
     return this.contents.rule;
   }
 
-  /** What the file is by its first bytes, once they have come. */
+  /** The file type, detected as soon as the first bytes have arrived. */
   get found(): string | undefined {
     return this.detected;
   }
@@ -89,13 +89,13 @@ export class UcpChecker implements SnapshotChecker {
     this.reader.push(chunk.subarray(taken));
   }
 
-  /** Says what a file is that is no tar at all, before a tar's reader calls it damaged. */
+  /** Reports the type of a file that is not a tar, before the tar reader can call it damaged. */
   private tell(): void {
     this.isTold = true;
     const head = this.head.subarray(0, this.headFill);
     const { id, title } = detect(head);
     this.detected = id;
-    // What ends within its first header may have been anything.
+    // A file that ends within the first header may be a truncated tar.
     const isTar = id === 'ucp' || id === 'tar' || (head.length < BLOCK && id === 'unknown');
     if (!isTar && !isEmptyTar(head))
       throw notUcp(
@@ -106,7 +106,7 @@ export class UcpChecker implements SnapshotChecker {
   }
 }
 
-/** A tar of nothing begins with its end. */
+/** An empty tar starts with its end marker. */
 function isEmptyTar(head: Buffer): boolean {
   return head.length >= BLOCK && head.every((byte) => byte === 0);
 }
@@ -115,7 +115,7 @@ function stopped() {
   return coreErrors.cancelled({ message: 'The check was stopped.' });
 }
 
-/** The backup of Docker UCP and Mirantis MKE: layout.ts. */
+/** The backup format of Docker UCP and Mirantis MKE (see layout.ts). */
 export const ucpFormat: SnapshotFormat = {
   id: 'ucp',
   title: 'UCP or MKE backup',

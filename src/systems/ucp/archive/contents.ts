@@ -16,10 +16,10 @@ import {
   type UcpVolume,
 } from './layout';
 
-/** The product has some twenty. */
+/** UCP has about twenty. */
 const MAX_VOLUMES = 1000;
 
-/** Takes down what an archive holds while its entries pass, and refuses what it may not hold. */
+/** Records the contents of an archive while its entries are streamed, and rejects entries that are not allowed. */
 export class UcpContents implements TarListener {
   readonly volumes = new Map<string, Omit<UcpVolume, 'whole'>>();
   readonly certificates = new Certificates();
@@ -32,7 +32,7 @@ export class UcpContents implements TarListener {
   private files = 0;
   private entries = 0;
   private fileBytes = 0;
-  /** Volume of the last entry: where an archive breaks, this one is not whole. */
+  /** The volume of the last entry. If the archive breaks off, this volume is incomplete. */
   private current = '';
   private isUcp = false;
   private id: string | undefined;
@@ -42,12 +42,12 @@ export class UcpContents implements TarListener {
     return ruleFor(this.volumes.keys(), { files, entries }, () => this.hasKey);
   }
 
-  /** Whether anything of UCP or MKE came. */
+  /** Whether the archive has any entry of UCP or MKE. */
   get hasVolumes(): boolean {
     return this.isUcp;
   }
 
-  /** @param isWhole whether the archive has come to its end */
+  /** @param isComplete whether the archive was read to its end */
   shownVolumes(isWhole: boolean): UcpVolume[] {
     return Array.from(this.volumes.values(), (volume) => ({
       ...volume,
@@ -56,7 +56,7 @@ export class UcpContents implements TarListener {
   }
 
   entry(entry: TarEntry): void {
-    // A newline stands in no number, and names are told apart by their length.
+    // This encoding is unambiguous: numbers contain no newline, and each name is preceded by its length.
     this.structure.update(
       `${entry.type} ${entry.size} ${entry.mtime} ${entry.rawPath.length} ${entry.rawPath}\n`,
       'latin1',
@@ -71,7 +71,7 @@ export class UcpContents implements TarListener {
       this.files++;
       this.fileBytes += entry.size;
     }
-    // What the engine says of a container lies beside the volumes.
+    // The engine's descriptions of containers are top-level files, next to the volumes.
     this.current = isFile && name === path ? '' : textOf(name);
     if (this.current !== '') {
       const volume = this.volume(this.current);
@@ -94,11 +94,11 @@ export class UcpContents implements TarListener {
     if (this.pemPath === undefined) return;
     this.certificates.add(this.pemPath, this.pem.subarray(0, this.pemFill));
     this.pemPath = undefined;
-    // It may have been a private key.
+    // The file may have contained a private key.
     this.pem.fill(0, 0, this.pemFill);
   }
 
-  /** The archive has come to its end. */
+  /** Called at the end of the archive. */
   end(): void {
     this.id = this.structure.digest('hex');
   }
@@ -124,7 +124,7 @@ export class UcpContents implements TarListener {
         sans: names,
         ca: authoritiesPem,
         rule: id,
-        // Only of what came to its end.
+        // True only for an archive that was read to its end.
         sound: this.id !== undefined && holds,
         files,
         ...defined({ doubt }),
@@ -134,7 +134,10 @@ export class UcpContents implements TarListener {
     };
   }
 
-  /** Refuses what would stand in a volume's place; what comes first tells whether it is a backup of UCP at all. */
+  /**
+   * Rejects top-level entries that are neither files nor folders. The first entries decide whether this is a UCP backup
+   * at all.
+   */
   private place({ type, path: shown }: TarEntry, path: string, volume: string): void {
     if (UCP_FOLDER.test(volume)) this.isUcp = true;
     const isBeside = volume === path && type !== 'file';
@@ -164,13 +167,13 @@ export class UcpContents implements TarListener {
     return volume;
   }
 
-  /** A key that is empty is none; where it comes twice, the last one is what is put back. */
+  /** An empty key counts as missing. If the key occurs twice, the last one is restored. */
   private key({ type, size }: TarEntry): void {
     this.hasKey = type === 'hardlink' || (type === 'file' && size > 0);
   }
 }
 
-/** @param what with its article: "a gzip file" */
+/** @param description with its article: "a gzip file" */
 export function notUcp(what: string, how: { next?: string } = {}) {
   return snapshotErrors.notUcp({
     message: `This is not a backup of UCP or MKE: it is ${what}.`,

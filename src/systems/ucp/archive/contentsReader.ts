@@ -9,16 +9,15 @@ import type {
 import { FileNotes } from '../../shared/tar/fileNotes';
 import { UcpChecker } from './checker';
 
-/** Reads a backup of UCP or MKE so that one can look into its volumes, by the paths of
- * the archive. Their files stay where they are. */
+/** Indexes a backup of UCP or MKE, so that its volumes can be browsed by path. The files are not extracted. */
 export class UcpContentsReader implements ContentsReader {
   private readonly checker = new UcpChecker();
   private readonly notes: Notes;
   private readonly files: FileNotes;
-  /** What came before the check could tell what it is. */
+  /** Chunks that arrived before the checker detected the file type. */
   private first: Buffer[] = [];
 
-  /** @param plain the backup's bytes once more */
+  /** @param plain reads the backup's bytes again */
   constructor(
     scratch: Scratch,
     private readonly plain: PlainBytes,
@@ -32,7 +31,7 @@ export class UcpContentsReader implements ContentsReader {
     try {
       this.note(chunk);
     } catch (error) {
-      // The check says it better.
+      // Prefer the checker's error, which is more precise.
       await check;
       throw error;
     }

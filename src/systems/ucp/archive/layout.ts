@@ -1,24 +1,24 @@
 /*
- * What the `backup` of UCP and MKE writes: an uncompressed tar of what the engine says of the product's containers, then
- * of its named volumes,
+ * The `backup` command of UCP and MKE writes an uncompressed tar, or an OpenPGP message around it. It contains the
+ * engine's descriptions of UCP's containers (`./ucp-controller.json`), then UCP's named volumes as `./<volume>/<path>`
+ * (`./ucp-controller-server-certs/key.pem`).
  *
- *   ./ucp-controller.json
- *   ./ucp-controller-server-certs/key.pem     ./<volume>/<path>
+ * The archive does not record which version wrote it: only our manifest does.
  *
- * or an OpenPGP message around it. Nothing in it says which version wrote it: that stands in our manifest.
- * Sources: the backup of UCP 2.0 itself (docker/orca, bootstrap/backup); a user's listing of one of MKE 3.4.5; docker/docs
- * ee/admin/backup/back-up-ucp.md, ee/ucp/ucp-architecture.md; docs.mirantis.com, MKE 3.4 to 3.8, "Backup procedure".
+ * Sources: the backup of UCP 2.0 itself (docker/orca, bootstrap/backup); a user's listing of a backup of MKE 3.4.5;
+ * docker/docs ee/admin/backup/back-up-ucp.md, ee/ucp/ucp-architecture.md; docs.mirantis.com, MKE 3.4 to 3.8, "Backup
+ * procedure".
  */
 
-/** File ending of a backup of UCP or MKE in a vault. The product's own files have none that tells. */
+/** The file extension of a backup of UCP or MKE in a vault. UCP's own files have no specific one. */
 export const UCP_ENDING = '.ucp.tar';
 
-/** Without it nobody could log in to what is restored. */
+/** Without this key, nobody could log in to the restored cluster. */
 export const SERVER_KEY = 'ucp-controller-server-certs/key.pem';
-/** Volumes that are left out from 3.2 on: they tell an older backup. */
+/** Volumes that 3.2 and later leave out. They identify an older backup. */
 export const OLDER_VOLUMES: readonly string[] = ['ucp-metrics-data', 'ucp-node-certs'];
 
-/** The product's volumes (ee/ucp/ucp-architecture.md). Others may be there as well. */
+/** The volumes of UCP (ee/ucp/ucp-architecture.md). There may be others. */
 export const UCP_VOLUMES: readonly string[] = [
   'ucp-auth-api-certs',
   'ucp-auth-store-certs',
@@ -36,15 +36,15 @@ export const UCP_VOLUMES: readonly string[] = [
   'ucp-node-certs',
 ];
 
-/** Names of the product's volumes, also of those that the architecture page does not list. */
+/** Matches the names of UCP's volumes, including those that the architecture page does not list. */
 export const UCP_FOLDER = /^ucp-[A-Za-z0-9_.-]{1,200}$/;
 
-/** Volume an entry lies in: the first part of its path, empty for the top itself. */
+/** Returns the volume of an entry: the first part of its path, or "" for the root. */
 export function volumeOf(path: string): string {
   return path.split('/').find((part) => part !== '' && part !== '.') ?? '';
 }
 
-/** The product was renamed with 3.3. */
+/** UCP was renamed to MKE in 3.3. */
 export function productName(version: string | undefined): 'UCP' | 'MKE' {
   const [, major = '', minor = ''] = /^v?(\d+)\.(\d+)/.exec(version ?? '') ?? [];
   const isMke = Number(major) > 3 || (Number(major) === 3 && Number(minor) >= 3);
@@ -57,7 +57,7 @@ export function productTitle(version: string): string {
   return `${maker} ${productName(version)} ${version.replace(/^v/, '')}`;
 }
 
-/** A certificate of the archive, as far as it is shown. */
+/** The displayed fields of a certificate in the archive. */
 export interface UcpCertificate {
   /** Member of the archive, without `./`. */
   path: string;
@@ -71,10 +71,9 @@ export interface UcpCertificate {
   isCa: boolean;
 }
 
-/** A certificate that ends within so many days is worth a word. */
+/** A certificate that expires within this many days gets a warning. */
 export const SOON_DAYS = 30;
 
-/** What a certificate's end means now. */
 export function expiryState(notAfter: string, now: Date): 'expired' | 'soon' | 'later' {
   const left = Date.parse(notAfter) - now.getTime();
   return left < 0 ? 'expired' : left < SOON_DAYS * 86_400_000 ? 'soon' : 'later';
@@ -84,36 +83,36 @@ export function expiryState(notAfter: string, now: Date): 'expired' | 'soon' | '
 export interface UcpVolume {
   name: string;
   files: number;
-  /** Of its files. */
+  /** The total size of its files. */
   bytes: number;
-  /** False where the archive ends or breaks in it. */
+  /** False if the archive ends or is damaged in this volume. */
   whole: boolean;
 }
 
-/** What the vendor says of a sound backup, and what was found. */
+/** The vendor's rule for valid backups, and the result for one archive. */
 export interface UcpRule {
-  /** `current`: written by 3.2 or later, as far as its volumes tell. */
+  /** `current`: written by 3.2 or later, judging by its volumes. */
   id: 'current' | 'older';
   files: number;
   /** Files and folders, which is what the vendor counts. */
   entries: number;
-  /** How many of these the vendor's page expects. Fewer are a doubt, and no fault. */
+  /** The number of entries that the vendor expects. Fewer cause a warning, not an error. */
   needed: number;
-  /** What no restore can do without, and is not there. */
+  /** Required members that are missing. */
   missing: string[];
   holds: boolean;
 }
 
-/** MKE 3.4 to 3.8, "Backup procedure": at least 27. A real one of 3.4.5 has just so many, folders among them. */
+/** MKE 3.4 to 3.8, "Backup procedure": at least 27. A real backup of 3.4.5 has exactly that many, including folders. */
 const CURRENT_ENTRIES = 27;
 /** UCP up to 3.2, "Back up UCP": more than 100. */
 const OLDER_ENTRIES = 101;
 
 /**
- * What makes a backup sound: the controller's key. How many entries there are is told besides: it differs from version to
- * version.
+ * Evaluates the rule. Only the controller's key is required. The number of entries is just reported, because it differs
+ * between versions.
  *
- * @param has whether a member is there and is not empty
+ * @param has whether a member exists and is not empty
  */
 export function ruleFor(
   volumes: Iterable<string>,
@@ -132,12 +131,12 @@ export function ruleFor(
   };
 }
 
-/** Why a backup is not sound, as a sentence. */
+/** Returns why a backup is not valid, as a sentence. */
 export function ruleProblem({ missing }: UcpRule): string {
   return `The backup can't be restored: ${missing.join(', ')} is missing or empty, and nobody can log in without it.`;
 }
 
-/** What is unusual about one that is sound, as a sentence; undefined where nothing is. */
+/** Returns a warning if a valid backup has unusually few entries. */
 export function ruleDoubt({ entries, needed }: UcpRule): string | undefined {
   if (entries >= needed) return undefined;
   return `It has ${entries} files and folders, but the vendor's documentation expects at least ${needed}.`;
