@@ -28,7 +28,7 @@ import { planLines } from './planLines';
 import { applyChanges } from './restore/application';
 import { planChanges } from './restore/plan';
 
-/** Docker Swarm through the Engine API. The environment is the one of Docker's own tool. */
+/** Creates the adapter for Docker Swarm, which uses the Engine API and Docker's own environment variables. */
 export function createSwarmAdapter(
   cluster: ConnectedCluster,
   env: Environment,
@@ -61,12 +61,12 @@ export function createSwarmAdapter(
   };
 }
 
-/** Milliseconds that the engines may take to say what is paused: all else works without. */
+/** The time that the engines get to report paused containers. Everything else works without that report. */
 const PATIENCE = 10_000;
 
 /**
- * What runs that were cut off have left: by the journals of this machine, and by the records that backups of any machine
- * write on the engines. An engine that does not answer is passed over.
+ * Lists what interrupted runs left behind, from this machine's journals and from the records that backups of any
+ * machine write on the engines. Engines that do not respond are skipped.
  */
 async function interruptedRuns(connections: SwarmConnections): Promise<string[]> {
   const signal = AbortSignal.timeout(PATIENCE);
@@ -81,13 +81,16 @@ async function interruptedRuns(connections: SwarmConnections): Promise<string[]>
   return [...here, ...left.map(leftText)];
 }
 
-/** Runs of this machine that were cut off. */
+/** Returns the IDs of this machine's interrupted runs. */
 async function deadRuns({ journals }: SwarmConnections): Promise<Set<string>> {
   const left = await readJournals(journals);
   return new Set(left.filter(({ alive }) => !alive).map(({ run }) => run));
 }
 
-/** Resumes what they had paused, scales back up what earlier releases had stopped, and removes what they had made. */
+/**
+ * Cleans up after interrupted runs: resumes paused containers, scales up services that earlier releases stopped, and
+ * deletes what the runs created.
+ */
 async function resumeRuns(connections: SwarmConnections, context: RunContext): Promise<string[]> {
   const { signal, log } = context;
   const said: string[] = [];
@@ -102,13 +105,13 @@ async function resumeRuns(connections: SwarmConnections, context: RunContext): P
   return [...said, ...(await resumeHere(connections, context))];
 }
 
-/** Seconds that a manager without a leader may take to say so. */
+/** The time that a manager gets to report that it has no leader. */
 const LEADERLESS = 15;
 
 /**
- * Asks a cluster how it is.
+ * Reads the status of the cluster.
  *
- * @throws `docker.*` when the main engine can't be reached
+ * @throws `docker.*` if the main engine is unreachable
  */
 export async function readStatus(
   connections: SwarmConnections,
@@ -148,7 +151,7 @@ export async function readStatus(
   }
 }
 
-/** Counts by the kinds of definitions; what no engine can tell is left out. */
+/** Counts the definitions by kind. Kinds that no engine can report are left out. */
 async function countDefinitions(
   connections: SwarmConnections,
   { signal, log }: RunContext,

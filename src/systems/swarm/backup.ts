@@ -16,9 +16,8 @@ import type { SwarmConnections } from './connections';
 import { writeServiceParts } from './services';
 
 /**
- * Begins a backup: reads all definitions, refuses what can't be done, and then streams the archive. Whatever happens to
- * the stream, containers that were paused run again and nothing is left on an engine; `connections.close()` waits for
- * that.
+ * Reads all definitions, rejects an impossible request, and then streams the archive. However the stream ends, paused
+ * containers are resumed and nothing is left on an engine. `connections.close()` waits for that.
  *
  * @throws `core.unsupported`, `swarm.*`, `docker.*`
  */
@@ -51,7 +50,7 @@ export async function startBackup(
   return streamBackup(connections, plan, context);
 }
 
-/** No engine answers, and the request is not one for a copy while it is stopped: says how to ask for that. */
+/** Extends the error for an unreachable engine with how to back up the Raft state of a stopped engine. */
 function stopped({ code, category, message, next }: ClusterBackupError): ClusterBackupError {
   const cold =
     'To copy the Raft state while the engine is stopped, back up only this part (`--part raft --no-part definitions ' +
@@ -101,7 +100,7 @@ function streamBackup(
   };
 }
 
-/** Reads the contents of volumes, and of the Raft state, into the archive. */
+/** Writes the contents of volumes and the Raft state to the archive. */
 async function writeContents(
   connections: SwarmConnections,
   plan: BackupPlan,
@@ -109,9 +108,9 @@ async function writeContents(
   context: RunContext,
   note: (text: string) => void,
 ): Promise<{
-  /** What could not be read, by id, and why. */
+  /** The errors of the contents that could not be read, by ID. */
   failed: ReadonlyMap<string, Error>;
-  /** Ids of what a consistent backup read while something may have written to it. */
+  /** The IDs of volumes in a consistent backup that may have been written to while they were read. */
   live: string[];
 }> {
   const { engineOf, rules, sizes, groups, raft } = plan;
@@ -129,7 +128,7 @@ async function writeContents(
         await reader.volumes(group.volumes, engineOf);
         continue;
       }
-      // All that can be done before a container stands still.
+      // Prepare as much as possible before any container is paused.
       for (const volume of group.volumes) await reader.prepare(engineOf(volume), volume);
       const held = HeldContents.open(archive, connections.scratch, context.log);
       const why = await quiet

@@ -27,35 +27,35 @@ import { nodeSchema } from '../shared/docker/cluster/wire';
 import type { SwarmConnections } from './connections';
 import { saysLeaderless, sharedHostNames } from '../shared/docker/cluster/nodes';
 
-/** Seconds that the sizes of volumes may take; nothing waits for them. */
+/** The time limit for measuring volumes. The backup does not wait for the result. */
 const SIZES = 30;
 
-/** All that is known before the first byte. */
+/** Everything that is determined before the archive is written. */
 export interface BackupPlan {
   manifest: SwarmManifest;
   definitions: Definition[];
   stacks: { name: string; yaml: string }[];
   /** Volumes to be read, in the manifest's order. */
   groups: VolumeGroup[];
-  /** What may be paused for them; undefined for a live backup. */
+  /** Which containers may be paused. Undefined for a live backup. */
   rules: PauseRules | undefined;
-  /** Of the volumes, by id; those that no engine tells in time are missing. */
+  /** The volume sizes by ID, without those that no engine reports in time. */
   sizes: Promise<ReadonlyMap<string, VolumeSize>>;
-  /** Ids of what was asked for and can't be read. */
+  /** The IDs of requested objects that can't be read. */
   incomplete: string[];
   engineOf: EngineOf;
-  /** By the name of their node. */
+  /** By node name. */
   engines: ReadonlyMap<string, DockerEngine>;
-  /** What running services give. */
+  /** The parts that are read from running services. */
   more: ServiceParts;
   raft: { engine: DockerEngine; path: string } | undefined;
-  /** Of the product. */
+  /** The Docker version. */
   version: string | undefined;
-  /** Bytes to expect, roughly; undefined until the engines say so, which they need not. */
+  /** Returns the estimated size in bytes, or undefined if the engines have not reported it. */
   size(): number | undefined;
 }
 
-/** Asks the engines for everything, and refuses what can't be done. */
+/** Queries the engines and plans the backup. Throws if the request is impossible. */
 export async function planBackup(
   connections: SwarmConnections,
   mode: 'live' | 'consistent',
@@ -119,7 +119,7 @@ export async function planBackup(
     : { stacks: [], notes: [] };
   const unnamed = await unnamedMounts(volumes, engineOf, signal);
   let size: number | undefined;
-  // Engines count file by file, for minutes where there are many.
+  // Engines measure volumes file by file, which can take minutes.
   const sizes =
     volumes.length === 0
       ? Promise.resolve(new Map<string, VolumeSize>())
@@ -173,12 +173,12 @@ export function volumesOf(
   return { wanted: volumes.filter((one) => !isOut(one)), out: volumes.filter(isOut) };
 }
 
-/** Parts that have nothing are not named: released versions can read the backup then. */
+/** Empty parts are not listed in the manifest, so that released versions can read the backup. */
 function isUnused(part: Part, { dumps }: ServiceParts): boolean {
   return part === 'dumps' && dumps.length === 0;
 }
 
-/** Which containers are never paused, by how the engines and the vault are reached. */
+/** Determines which containers must never be paused, from how the engines and the vault are reached. */
 export function rulesOf(
   connections: SwarmConnections,
   { all }: ReachedEngines,
@@ -189,7 +189,7 @@ export function rulesOf(
   return pauseRules(targets, connections.vault, definitions, neverPause);
 }
 
-/** Whether a backup would hold no more than the settings of volumes: none of what was asked for. */
+/** Whether the backup would contain only volume settings, and so nothing that was requested. */
 export function isNothing(
   definitions: readonly Definition[],
   volumes: readonly Definition[],
@@ -202,7 +202,7 @@ export function isNothing(
 const HOT =
   'The Raft state was copied while the engine was running: Docker does not promise that the copy can be read.';
 
-/** Reads what there is; only volumes where the swarm itself is not asked for and can't answer. */
+/** Reads the definitions. If the swarm can't respond and is not needed, reads only the volumes. */
 export async function readCluster(
   reached: ReachedEngines,
   parts: readonly string[],

@@ -2,7 +2,7 @@ import type { HandRestore, HandStep } from '../../core/ports';
 import { shellWord } from '../../text/escape';
 import { engineEntries } from '../shared/docker/engine/fields';
 
-/** Restores what Docker's own command line can restore from an archive. */
+/** Returns the steps that restore as much of an archive as possible with the docker command alone. */
 export function swarmByHand({ plain, connection, env }: HandRestore): HandStep[] {
   const docker = dockerCommand(connection, env);
   return [
@@ -67,7 +67,7 @@ done`,
 
 const DEFAULT_HOST = 'unix:///var/run/docker.sock';
 
-/** The docker command for an entry's engine, as a person types it: `docker --host tcp://node1:2376 --tlsverify …`. */
+/** Builds the docker command for a cluster's engine: `docker --host tcp://node1:2376 --tlsverify …`. */
 function dockerCommand(
   connection: unknown,
   env: Readonly<Record<string, string | undefined>>,

@@ -3,14 +3,14 @@ import { ClusterEngines, type Environment } from '../shared/docker/cluster/engin
 import { swarmConnectionSchema, type SwarmConnection } from './definition';
 import { PAUSES } from './retries';
 
-/** The engines of a swarm's entry, and what the entry says besides. */
+/** The engines of a swarm cluster, and its other connection settings. */
 export class SwarmConnections extends ClusterEngines {
   readonly connection: SwarmConnection;
 
   /**
-   * @param pauses milliseconds between tries of what is busy or does not answer
-   * @param vault folder of the vault, where it is known
-   * @param scratch opens a place for what is read during a pause
+   * @param retryDelaysMs the delays between attempts when an engine is busy or does not respond
+   * @param vault the vault's folder, if known
+   * @param openTempFile opens a temporary file for data that is read during a pause
    */
   constructor(
     cluster: ConnectedCluster,

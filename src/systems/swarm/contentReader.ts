@@ -10,35 +10,35 @@ import type { HeldContents } from './pause/heldContents';
 import { isFinal, isVolumeFailure } from './retries';
 import type { EngineOf } from './volumes';
 
-/** Times that a volume is read from its beginning at most, though each gets further. */
+/** The maximum number of attempts to read a volume, even if each gets further than the last. */
 const GOES = 20;
 
-/** A content on its way, and where it is told of. */
+/** A content that is being copied. */
 interface Reading {
   id: string;
-  /** For people: "volume data on node1". */
+  /** For messages: "volume data on node1". */
   what: string;
   content: ContentWriter;
-  /** It is kept until containers run again. */
+  /** Whether the content is buffered until the containers are resumed. */
   isHeld: boolean;
   tar: JoinedTar;
 }
 
 /**
- * Reads volumes and folders of engines into an archive, one after the other. What is busy or does not answer is tried
- * again for a while and gone on with; what still can't be read is marked in the archive, and the others follow.
+ * Copies volumes and folders from engines into an archive, one at a time. If an engine is busy or does not respond, the
+ * copy is retried and continued. A content that still can't be read is marked in the archive, and the rest follow.
  */
 export class ContentReader {
-  /** What could not be read, by id, and why. */
+  /** The errors of the contents that could not be read, by ID. */
   readonly failed = new Map<string, Error>();
   readonly #helpers = new Map<DockerEngine, HelperContainers>();
-  /** Containers that wait for their volume's turn, by the volume's id. */
+  /** Helper containers that were created in advance, by volume ID. */
   readonly #prepared = new Map<string, string>();
   readonly #removals = new Set<Promise<void>>();
 
   /**
-   * @param pauses milliseconds between tries
-   * @param note told what is to be said of the backup
+   * @param retryDelaysMs the delays between attempts
+   * @param note adds a note to the backup
    */
   constructor(
     private readonly archive: SwarmArchiveWriter,
@@ -49,10 +49,10 @@ export class ContentReader {
   ) {}
 
   /**
-   * Reads volumes, one after the other.
+   * Copies volumes, one at a time.
    *
-   * @param done called when their last byte has come from the engine
-   * @param held keeps them until then
+   * @param done called when the last byte has arrived from the engine
+   * @param buffer stores the contents until then
    */
   async volumes(
     volumes: readonly Definition[],
@@ -66,7 +66,7 @@ export class ContentReader {
       const end = await this.#read(engineOf(volume), { volume: volume.name }, reading);
       if (volume === volumes.at(-1)) await done?.();
       const ended = end();
-      // Told by `release`.
+      // `release` reports the error.
       ended.catch(() => undefined);
       if (held?.isHolding === true) ends.push(ended);
       else await ended;
@@ -75,32 +75,32 @@ export class ContentReader {
     await Promise.all(ends);
   }
 
-  /** Makes ready what a volume is read through, so that nobody has to stand still for that. */
+  /** Creates a volume's helper container in advance, so that no container is paused for that. */
   async prepare(engine: DockerEngine, { id, name }: Definition): Promise<void> {
     try {
       const container = await this.helpersOn(engine).create({ volume: name }, this.context.signal);
       this.#prepared.set(id, container);
     } catch (error) {
-      // Told when it is read.
+      // The error is reported when the volume is read.
       if (this.context.signal.aborted || !isVolumeFailure(error)) throw error;
     }
   }
 
-  /** Helper containers on an engine, removed by `close`. */
+  /** Returns the helper containers of an engine. `close` deletes them. */
   helpersOn(engine: DockerEngine): HelperContainers {
     const helpers = this.#helpers.get(engine) ?? new HelperContainers(engine, this.run);
     this.#helpers.set(engine, helpers);
     return helpers;
   }
 
-  /** The Raft state: a folder of the engine's machine. */
+  /** Copies the Raft state from a folder on the engine's machine. */
   async folder(engine: DockerEngine, folder: string): Promise<void> {
     const reading = this.#open('raft', `the Raft state on ${engine.where}`, RAFT_FOLDER);
     const end = await this.#read(engine, { folder }, reading);
     await end();
   }
 
-  /** Removes all that was made. @returns false when something may be left on an engine */
+  /** Deletes all helper containers. @returns false if some may be left on an engine */
   async close(): Promise<boolean> {
     await Promise.all(this.#removals);
     const helpers = [...this.#helpers.values()];
@@ -119,7 +119,7 @@ export class ContentReader {
     return { id, what, content, isHeld: held !== undefined, tar };
   }
 
-  /** @returns ends the content, to be called once */
+  /** @returns a function that ends the content; call it once */
   async #read(
     engine: DockerEngine,
     mount: HelperMount,
@@ -137,7 +137,7 @@ export class ContentReader {
       } catch (error) {
         if (signal.aborted || !isVolumeFailure(error)) throw error;
         for (const zeros of tar.cut()) await content.write(zeros);
-        // What gets on is not stuck.
+        // Progress resets the retry count.
         if (tar.place !== before) tries = 0;
         const pause = this.pauses[tries++];
         if (pause === undefined || goes === GOES || isFinal(error)) {
@@ -163,7 +163,7 @@ export class ContentReader {
     };
   }
 
-  /** Reads it once, or as far as the engine gives it. */
+  /** Makes one attempt to read the content. */
   async #go(engine: DockerEngine, mount: HelperMount, reading: Reading) {
     const { id, what, content, isHeld, tar } = reading;
     const { signal, progress, log } = this.context;
@@ -174,12 +174,12 @@ export class ContentReader {
       const body = await helpers.read(container, signal);
       for await (const chunk of body as AsyncIterable<Buffer>) {
         for (const part of tar.push(chunk)) await content.write(part);
-        // Where it is kept, nobody else tells that it goes on.
+        // While the content is buffered, nothing else reports progress.
         if (isHeld) progress({ phase: `Reading ${what}` });
       }
       for (const part of tar.end()) await content.write(part);
     } finally {
-      // Nobody waits for it. What can't be removed now is when the run ends, or by the next one.
+      // Not awaited. If this fails, the container is deleted at the end of this run or by the next one.
       const removal = helpers
         .remove(container)
         .catch((error: unknown) => {
@@ -200,7 +200,7 @@ export class ContentReader {
   }
 }
 
-/** The engine ends the tar in the middle, and says nothing, when a file got shorter than it was a moment before. */
+/** The engine cuts off the tar without an error if a file shrinks while it is read. */
 function cut(what: string, cause: unknown) {
   return swarmErrors.changedMeanwhile({
     message: `The engine stopped reading ${what}, because a file became shorter while it was read.`,

@@ -24,10 +24,10 @@ import {
 import { bytesText, counted } from '../../text/figures';
 import type { SwarmConnections } from './connections';
 
-/** Seconds that the sizes of volumes may take; the tree does without them. */
+/** The time limit for measuring volumes. After that, the tree shows no sizes. */
 const SIZES = 5;
 
-/** The objects of a cluster, for the tree: nodes, stacks and services, volumes. */
+/** Reads a cluster's objects for the tree: nodes, stacks and services, and volumes. */
 export async function readContents(
   connections: SwarmConnections,
   { signal, log }: RunContext,
@@ -52,7 +52,7 @@ export async function readContents(
     id: 'stacks',
     title: 'Stacks and Services',
     items: stackItems(cluster.definitions, states),
-    // An engine in no swarm is complete with its containers.
+    // An engine with containers and no swarm needs no warning here.
     ...(!(reached.main.state === 'inactive' && containers.length > 0) && outside),
   };
   const services = servicesOf(cluster.definitions);

@@ -14,7 +14,7 @@ import { DEFINITION_KINDS, MANIFEST_MEMBER, SWARM_ENDING } from './archive/layou
 import { swarmByHand } from './byHand';
 import { dumpsField } from './dumps/commands';
 
-/** The archive of a swarm: layout.ts. */
+/** The file format of swarm backups. See layout.ts. */
 const swarmFiles: FormatInfo = {
   id: 'swarm',
   ending: SWARM_ENDING,
@@ -32,7 +32,7 @@ const swarmFiles: FormatInfo = {
 const seconds = z.number().positive().max(86_400);
 const path = z.string().min(1);
 
-/** How a swarm is reached: its entry in cluster-backup.jsonc besides the common fields. */
+/** The swarm-specific fields of a cluster in cluster-backup.jsonc. */
 export const swarmConnectionSchema = z.object({
   ...dockerConnectionFields,
   engines: enginesField(
@@ -82,7 +82,7 @@ export const swarmConnectionSchema = z.object({
 
 export type SwarmConnection = z.infer<typeof swarmConnectionSchema>;
 
-/** Docker Swarm, as far as it is known without talking to a cluster. */
+/** The static description of the cluster type Docker Swarm. */
 export const swarm: SystemDefinition = {
   id: 'swarm',
   title: 'Docker Swarm',

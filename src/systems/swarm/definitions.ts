@@ -30,13 +30,13 @@ import { readMountedFiles, type MountedFile } from './containers/mountedFiles';
 import { labelsOf, nameOf } from './containers/order';
 import { readContainers, readLocalNetworks } from './containers/read';
 
-/** Made by Docker on every node; nobody can create one of these names (moby `runconfig`, `daemon/network`). */
+/** Docker creates these networks on every node, and reserves their names (moby `runconfig`, `daemon/network`). */
 const NAMES: ReadonlySet<string> = new Set(['bridge', 'host', 'none', 'docker_gwbridge']);
 
-/** What swarmkit gives to the networks of every node that services can name (`manager/allocator/networkallocator`). */
+/** swarmkit's label for the per-node networks that services can use (`manager/allocator/networkallocator`). */
 const LABEL = 'com.docker.swarm.predefined';
 
-/** Whether a network is there on every engine, and is never created, changed or removed. */
+/** Whether a network exists on every engine. Such a network is never created, changed or deleted. */
 export function isPredefinedNetwork({ name, value }: Pick<Definition, 'name' | 'value'>): boolean {
   const labels = value['Labels'] as Record<string, unknown> | null | undefined;
   return NAMES.has(name) || labels?.[LABEL] === 'true';
@@ -45,8 +45,8 @@ export function isPredefinedNetwork({ name, value }: Pick<Definition, 'name' | '
 type Value = Record<string, unknown>;
 
 /**
- * One value for each name: that of the first node, and under `OnNodes` what each node has. They differ as a rule, e.g. in
- * the range of addresses that a node may give.
+ * Merges per-node networks by name: the first node's value, with each node's own under `OnNodes`. They usually differ,
+ * for example in the range of addresses that a node may assign.
  */
 function networksOfNodes(found: readonly { node: string; value: Value }[]): Value[] {
   const byName = new Map<unknown, Value>();
@@ -58,10 +58,10 @@ function networksOfNodes(found: readonly { node: string; value: Value }[]): Valu
   return [...byName.values()];
 }
 
-/** Where engines put the ingress network when nobody says where: now, and before 18.09. */
+/** The default subnets of the ingress network: the current one, and that before 18.09. */
 const USUAL_SUBNETS = ['10.0.0.0/24', '10.255.0.0/16'];
 
-/** Whether it is the ingress network that a swarm makes for itself; one of the user's own is a definition. */
+/** Whether it is the ingress network that a swarm creates itself. Only a custom one is backed up. */
 function isUsualIngress(network: Value, swarm: Value): boolean {
   if (network.Ingress !== true) return false;
   const options = Object.keys(objectAt(network, 'Options')).filter((key) => key !== VXLAN_IDS);
@@ -76,20 +76,20 @@ function isUsualIngress(network: Value, swarm: Value): boolean {
   });
 }
 
-/** What the engines say a cluster is made of, in the order in which a restore creates it. */
+/** A cluster's definitions, in the order in which a restore creates them. */
 export interface ClusterDefinitions {
   definitions: Definition[];
-  /** Names of the nodes, by id. */
+  /** Node names by ID. */
   nodes: Map<string, string>;
-  /** The swarm's networks as a manager lists them, its ingress among them. */
+  /** The swarm's networks as a manager lists them, including the ingress network. */
   networks: readonly Value[];
-  /** False where no engine could be asked for the swarm's objects: there is none, or no manager was reached. */
+  /** False if there is no swarm, or no manager was reached. */
   swarm: boolean;
 }
 
 /**
- * Reads every definition: the swarm's from a manager; volumes, and containers of no service with their networks, from
- * each engine. What the engine gives is kept whole, but for the join tokens; it gives no secret's payload.
+ * Reads all definitions: the swarm's from a manager, and volumes, standalone containers and their networks from each
+ * engine. The JSON is kept complete except for join tokens. Engines never return secret values.
  */
 export async function readDefinitions(
   reached: ReachedEngines,
@@ -139,12 +139,12 @@ export async function readDefinitions(
   return { definitions, nodes, networks, swarm: shared !== undefined };
 }
 
-/** How the swarm calls the node of an engine. */
+/** Returns the swarm's name for an engine's node. */
 export function nodeOf(engine: NodeEngine, nodes: ReadonlyMap<string, string>): string {
   return (engine.nodeId === undefined ? undefined : nodes.get(engine.nodeId)) ?? engine.node;
 }
 
-/** A volume of the cluster (CSI) is in the list of every manager; it stays with the first node by name. */
+/** Every manager lists a cluster volume (CSI). This keeps only the entry of the first node by name. */
 function onceEach(volumes: readonly Definition[]): Definition[] {
   const seen = new Set<unknown>();
   const inOrder = [...volumes].sort((a, b) => byCode(a.id, b.id));
@@ -155,9 +155,9 @@ function onceEach(volumes: readonly Definition[]): Definition[] {
   });
 }
 
-/** Docker 17.06: the first with configs. */
+/** Docker 17.06, the first version with configs. */
 const OLDEST_SWARM_API = '1.30';
-/** The first that lists services of plugins, when asked. */
+/** The first API version that can list plugin services. */
 const PLUGIN_API = '1.31';
 
 async function readShared(engine: DockerEngine, signal: AbortSignal) {
@@ -201,8 +201,8 @@ async function readShared(engine: DockerEngine, signal: AbortSignal) {
 }
 
 /**
- * Networks that services name and no list has: `host` and `bridge` of every node. The engine tells them by their id
- * alone (moby daemon/cluster/networks.go leaves them out of lists).
+ * Reads the networks that services use but lists omit: each node's `host` and `bridge`. The engine returns them only by
+ * ID (moby daemon/cluster/networks.go).
  */
 async function unlistedNetworks(
   engine: DockerEngine,
@@ -222,7 +222,7 @@ async function unlistedNetworks(
     [...new Set(wanted)].map(async (id) => {
       const request = { purpose: 'describe a network', signal };
       const path = `/networks/${encodeURIComponent(id)}`;
-      // It may have gone a moment ago: the service then names what nobody knows any more.
+      // The network may have just been deleted, leaving the service with an unknown ID.
       return unlessNotFound(engine.json(path, request, objectSchema));
     }),
   );
@@ -259,7 +259,9 @@ function define(
   return { id: definitionId(kind, name, node), kind, name, ...defined({ node, stack }), value };
 }
 
-/** Join tokens let a machine into the swarm; a signing key would let it be anybody. */
+/**
+ * Removes the join tokens, which let a machine join the swarm, and the signing key, which lets it impersonate any node.
+ */
 function withoutTokens({ JoinTokens: _, ...swarm }: Value): Value {
   const spec = swarm.Spec as { CAConfig?: Value } | null | undefined;
   if (spec?.CAConfig?.SigningCAKey === undefined) return swarm;
@@ -267,7 +269,7 @@ function withoutTokens({ JoinTokens: _, ...swarm }: Value): Value {
   return { ...swarm, Spec: { ...spec, CAConfig: authority } };
 }
 
-/** No engine gives it; should one ever, it does not pass here. */
+/** Removes a secret's value as a precaution. No engine returns it. */
 function withoutPayload(secret: Value): Value {
   const { Data: _, ...spec } = (secret.Spec ?? {}) as Value;
   return { ...secret, Spec: spec };
@@ -281,7 +283,7 @@ function text(value: unknown): string {
   return z.string().min(1).parse(value);
 }
 
-/** A manager of the swarm that is newer than the one that is asked, in words; undefined where there is none. */
+/** Describes a manager with a newer Docker version than the queried one, if there is one. */
 export function newerManager(
   asked: string | undefined,
   definitions: readonly Definition[],
@@ -296,7 +298,7 @@ export function newerManager(
   return undefined;
 }
 
-/** One definition as it is now, in a form that compares with that of a backup; undefined when it does not exist. */
+/** Reads the current state of a definition, in a form comparable with a backup's. Undefined if it does not exist. */
 export async function liveText(
   connections: SwarmConnections,
   id: string,

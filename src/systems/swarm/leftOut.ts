@@ -13,7 +13,7 @@ import {
 import type { SwarmService } from '../shared/docker/cluster/wire';
 import type { Left, LeftOut } from './archive/layout';
 
-/** Volumes that are known, wanted, and could not be read. */
+/** Lists the requested volumes that could not be read. */
 export function unread(failed: ReadonlyMap<Definition, Error>): LeftOut {
   return {
     left: [...failed].map(([volume, { message }]) => leftVolume(volume, 'notKept', message)),
@@ -31,22 +31,22 @@ function leftVolume({ name, node }: Definition, reason: Left['reason'], message:
   return { kind: 'volume', name, ...defined({ node }), reason, message };
 }
 
-/** Tells whether `excludeVolumes` names a volume: by its name or as `node/name`; `*` stands for any text. */
+/** Whether `excludeVolumes` matches a volume, by its name or as `node/name`. `*` stands for any text. */
 export function isExcluded(patterns: readonly string[], name: string, node: string): boolean {
   return patterns.some(
     (pattern) => matchesName(pattern, name) || matchesName(pattern, `${node}/${name}`),
   );
 }
 
-/** Whether a pattern of the configuration names something; `*` stands for any text without a slash. */
+/** Whether a pattern from the configuration matches a name. `*` stands for any text without a slash. */
 export function matchesName(pattern: string, name: string): boolean {
   const text = pattern.replace(/[.+?^${}()|[\]\\]/g, '\\$&').replaceAll('*', '[^/]*');
   return new RegExp(`^${text}$`).test(name);
 }
 
 /**
- * What no engine was reached for, of what was chosen. It is lacking where the engine is listed and did not answer; one
- * that is not listed could not have been asked.
+ * Lists the chosen volumes and nodes whose engines were not reached. They make the backup incomplete only if the engine
+ * is configured and did not respond.
  */
 export async function unreached(
   reached: ReachedEngines,
@@ -63,7 +63,7 @@ export async function unreached(
   );
   const known = new Set(reached.all.map((engine) => nodeOf(engine, cluster.nodes)));
   const silent = reached.unreached.filter(({ node }) => node === undefined || !known.has(node));
-  /** The engine that is listed for a node; one without a name may be any node's. */
+  /** Finds the configured engine of a node. An engine without a node name could belong to any node. */
   const listedFor = (node: string) =>
     silent.find((one) => one.node === node) ?? silent.find((one) => one.node === undefined);
   const why = (node: string, unlisted: string): Pick<Left, 'reason' | 'message'> => {
@@ -103,7 +103,7 @@ export async function unreached(
   };
 }
 
-/** What is told of all that was left out, a line each. */
+/** Returns one note for each object that was left out. */
 export function leftNotes({ left }: LeftOut): string[] {
   return left.map(({ kind, name, node, message }) => {
     const where = node === undefined ? '' : ` on ${node}`;
@@ -111,7 +111,7 @@ export function leftNotes({ left }: LeftOut): string[] {
   });
 }
 
-/** Volumes that a chosen service mounts and nobody has made yet. */
+/** Returns notes on volumes that a chosen service mounts but that do not exist yet. */
 export function missingVolumes(
   { definitions }: Chosen,
   services: readonly SwarmService[],

@@ -11,7 +11,7 @@ import { usersOf } from './volumes';
 
 type Volume = SwarmManifest['volumes'][number];
 
-/** The line of the manifest for a volume whose content follows. */
+/** Builds the manifest entry for a volume whose content is backed up. */
 export function volumeEntry(volume: Definition, services: readonly SwarmService[]): Volume {
   const node = volume.node ?? '';
   const { id, name, stack, value } = volume;
@@ -26,7 +26,7 @@ export function volumeEntry(volume: Definition, services: readonly SwarmService[
   };
 }
 
-/** What a manifest says of the engine and the swarm. */
+/** Builds the manifest's fields about the engine and the swarm. */
 export async function manifestHead(
   cluster: string,
   reached: ReachedEngines,
@@ -76,13 +76,13 @@ function swarmEntry(all: readonly Definition[]): Pick<SwarmManifest, 'swarm'> {
   };
 }
 
-/** Losses that are told of a stack; the rest is only counted. */
+/** How many of a stack's losses are listed. The rest are only counted. */
 const TOLD = 3;
 
 /**
- * A Compose file for each whole stack that can be written so without loss, and notes on the others.
+ * Builds a Compose file for each complete stack that converts without loss, and notes for the other stacks.
  *
- * @param all of the cluster: a stack may name networks of others
+ * @param all all definitions of the cluster, because a stack may use the networks of others
  */
 export function stackFiles(
   all: readonly Definition[],

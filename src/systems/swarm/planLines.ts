@@ -15,15 +15,15 @@ import { groupText, pauseGroups, type VolumeGroup } from './pause/groups';
 import { whyTooLong } from './pause/tooLong';
 import { volumeSizes, type VolumeSize } from './volumes';
 
-/** Seconds that the sizes of volumes may take: somebody waits for the plan. */
+/** The time limit for measuring volumes. It is short because the user is waiting for the plan. */
 const SIZES = 5;
 
 /**
- * Says before a backup what it will not do as one may expect: dumps that it can't contain, volumes that are read while
- * containers run, and files that anybody could read in it.
+ * Lists what may surprise the user about a backup: dumps it can't contain, volumes that are read while containers run,
+ * and files that would be stored unencrypted.
  *
- * @param patience seconds that the engines may take to say how large volumes are
- * @throws as the backup would where the cluster can't be asked
+ * @param timeoutSeconds how long the engines may take to report volume sizes
+ * @throws the same errors as the backup if the cluster can't be queried
  */
 export async function planLines(
   connections: SwarmConnections,
@@ -69,9 +69,9 @@ export async function planLines(
 }
 
 /**
- * Says which volumes a consistent backup will read while containers are running, why, and which setting avoids that.
+ * Lists the volumes that a consistent backup will read while containers run, why, and which setting avoids that.
  *
- * @param patience seconds that the engines may take to say how large volumes are
+ * @param timeoutSeconds how long the engines may take to report volume sizes
  */
 async function planPauses(
   connections: SwarmConnections,

@@ -18,11 +18,11 @@ import { RAFT_FOLDER, type SwarmManifest } from './archive/layout';
 import type { SwarmConnections } from './connections';
 import { readText } from '../../vault/smallFile';
 
-/** Said of a copy that can't be read without it. */
+/** The note for a copy that needs the unlock key. */
 export const AUTOLOCK =
   'Autolock was on. To read the Raft state, you need the unlock key, which is not in the backup.';
 
-/** What a manager's `swarm` folder says of itself. */
+/** The facts that can be read from a manager's `swarm` folder. */
 interface RaftFacts {
   node: string;
   nodeId: string | undefined;
@@ -31,7 +31,7 @@ interface RaftFacts {
   autolock: boolean;
 }
 
-/** To which machine a Raft state goes back, as far as it is known. */
+/** Describes the machine that a Raft state can be restored on, as far as that is known. */
 export function raftNote({
   node,
   address,
@@ -48,10 +48,10 @@ type EntryHeader = Parameters<Pack['entry']>[0];
 const stateSchema = z.looseObject({ AdvertiseAddr: z.string().optional() });
 
 /**
- * Reads what stands in the clear beside a manager's Raft state (moby/swarmkit ca/config.go, ca/keyreadwriter.go).
+ * Reads the unencrypted files next to a manager's Raft state (moby/swarmkit ca/config.go, ca/keyreadwriter.go).
  *
- * @param folder the folder `swarm` of a data root
- * @throws `swarm.noRaftState` when it is not a manager's
+ * @param folder the `swarm` folder of a data root
+ * @throws `swarm.noRaftState` if it is not a manager's
  */
 async function readRaftFacts(folder: string): Promise<RaftFacts> {
   const read = (name: string) => readText(join(folder, name));
@@ -83,14 +83,14 @@ async function readRaftFacts(folder: string): Promise<RaftFacts> {
   }
 }
 
-/** Whether a node's key is locked with an unlock key: it is encrypted then. */
+/** Whether a node's key is encrypted with an unlock key. */
 export function isLockedKey(pem: string): boolean {
   return /^-----BEGIN ENCRYPTED|^Proc-Type:\s*4,\s*ENCRYPTED/m.test(pem);
 }
 
 /**
- * Refuses a folder that an engine has open: it holds a lock on `worker/tasks.db`. Linux tells by /proc/locks; elsewhere
- * nothing is found out.
+ * Throws if an engine has the folder open, which shows as a lock on `worker/tasks.db`. This uses /proc/locks, so it
+ * detects nothing outside Linux.
  *
  * @throws `swarm.engineRunning`
  */
@@ -108,8 +108,8 @@ async function refuseRunning(folder: string): Promise<void> {
 }
 
 /**
- * Packs a folder as the engine would give it: names begin with `./`, owners, modes and times are kept.
- * Ends as a whole tar, or fails.
+ * Packs a folder as the engine would: names begin with `./`, and owners, modes and times are kept. The stream gives a
+ * complete tar or fails.
  */
 function packFolder(folder: string, signal: AbortSignal): Readable {
   const tar = pack();
@@ -159,7 +159,7 @@ async function addFile(tar: Pack, root: string, name: string, signal: AbortSigna
   const header = await headerOf(root, name, 'file');
   const { size } = await lstat(join(root, name));
   if (size === 0) return addEntry(tar, header);
-  // A size that no longer holds fails the entry.
+  // The entry fails if the file has shrunk.
   await pipeline(
     createReadStream(join(root, name), { end: size - 1 }),
     tar.entry({ ...header, size }),
@@ -170,7 +170,7 @@ async function addFile(tar: Pack, root: string, name: string, signal: AbortSigna
 const UNKNOWN = 'unknown';
 
 /**
- * Copies the Raft state of this machine while its engine is stopped: as Docker's documentation has it.
+ * Copies this machine's Raft state while its engine is stopped, as Docker's documentation describes.
  *
  * @throws `swarm.engineRunning`, `swarm.noRaftState`
  */
@@ -213,7 +213,7 @@ export async function coldBackup(
       await content.write(chunk);
     }
     await content.end();
-    // It may have been started meanwhile.
+    // The engine may have been started meanwhile.
     await refuseRunning(folder);
     await archive.finish(context.clock.now());
   });

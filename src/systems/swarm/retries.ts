@@ -4,12 +4,14 @@ import type { RunContext } from '../../core/ports';
 import { EngineStatusError, isForbidden } from '../shared/docker/engine/errors';
 import { pauseFor } from '../shared/retry';
 
-/** Milliseconds between tries of what is busy or does not answer: a quarter of a minute together. Tests take less. */
+/**
+ * The delays between attempts when an engine is busy or does not respond: 15 seconds in total. Tests use shorter ones.
+ */
 export const PAUSES: readonly number[] = [1000, 2000, 4000, 8000];
 
 const OF_VOLUMES = new Set(['swarm.changedMeanwhile', 'swarm.volumeLost']);
 
-/** Whether a failure is that of a volume, or of its engine, and the rest of a backup can do without it. */
+/** Whether an error affects only one volume or its engine, so that the rest of the backup can continue. */
 export function isVolumeFailure(error: unknown): error is ClusterBackupError {
   return (
     isClusterBackupError(error) &&
@@ -24,9 +26,9 @@ export function isFinal(error: unknown): boolean {
 }
 
 /**
- * Does something for each of them, and for those in trouble again for a while.
+ * Runs an action for each item, and retries the failed ones for a while.
  *
- * @returns what it could not be done for in the end, and why
+ * @returns the items that still failed, with their errors
  */
 export async function tryEach<T>(
   items: readonly T[],
@@ -40,7 +42,7 @@ export async function tryEach<T>(
   for (const pause of [0, ...pauses]) {
     const left =
       pause === 0 ? items : [...failed].flatMap(([item, error]) => (isFinal(error) ? [] : [item]));
-    // An engine that is silent has taken its time already.
+    // An unresponsive engine has already used up the time.
     if (left.length === 0 || Date.now() - began > patience) break;
     if (pause > 0) {
       progress({ phase: `Waiting: ${[...failed.values()][0]?.message ?? ''}` });

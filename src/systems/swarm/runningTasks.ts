@@ -7,16 +7,16 @@ import { containerFacts } from './containers/facts';
 
 /** A running task of a service. */
 export interface RunningTask {
-  /** ID of the service; of a container without one, its own. */
+  /** The service's ID, or a standalone container's own ID. */
   service: string;
   container: string;
-  /** Of the task's node; undefined where it is not reached. */
+  /** The engine of the task's node. Undefined if it was not reached. */
   engine: DockerEngine | undefined;
-  /** Secrets that the task has as files; it may be older than its service's definition. */
+  /** The secrets that the task mounts. The task may be older than its service's definition. */
   secrets: { id: string; path: string }[];
 }
 
-/** The running containers among definitions, which belong to no service: each is a service of its own. */
+/** Lists the running standalone containers, each as a task of its own service. */
 export function containerTasks(
   definitions: readonly Definition[],
   engines: ReadonlyMap<string, DockerEngine>,
@@ -29,10 +29,10 @@ export function containerTasks(
     });
 }
 
-/** A controller of UCP or MKE calls itself `ucp/3.2.5` and runs commands in the containers of all nodes. */
+/** A UCP or MKE controller reports a version like `ucp/3.2.5`, and can run commands in containers on all nodes. */
 const CONTROLLER = /^(ucp|mke)\//;
 
-/** The tasks that run in a swarm; none where no manager is reached. */
+/** Lists the running tasks of a swarm. Empty if no manager was reached. */
 export async function runningTasks(
   { manager: asked, all }: Pick<ReachedEngines, 'manager' | 'all'>,
   signal: AbortSignal,

@@ -11,7 +11,7 @@ import { containerNeeds, lasting } from './containers/scope';
 import { swarm } from './definition';
 import { mountedVolumes, namesVolume } from './volumes';
 
-/** The networks, secrets and configs that a service names, by id or by name. */
+/** Lists the networks, secrets and configs that a service refers to, by ID or by name. */
 export function needsOf(service: Definition, all: readonly Definition[]): Definition[] {
   const { Spec } = serviceSchema.parse(service.value);
   const container = Spec.TaskTemplate?.ContainerSpec;
@@ -32,7 +32,7 @@ export function needsOf(service: Definition, all: readonly Definition[]): Defini
   });
 }
 
-/** The network from which a network takes its settings: one of that name on each node. */
+/** Returns the name of the per-node config-only network that a network takes its settings from. */
 export function settingsOf({
   kind,
   value,
@@ -43,12 +43,12 @@ export function settingsOf({
 
 export type Part = SwarmManifest['parts'][number];
 
-/** What of a cluster is backed up. */
+/** The parts and objects of a cluster that are backed up. */
 export interface Chosen {
   parts: Part[];
-  /** As asked for; undefined for the whole cluster. */
+  /** The requested objects. Undefined for the whole cluster. */
   only: ItemSelector[] | undefined;
-  /** All that belongs to it, the volumes among them. */
+  /** All definitions in the scope, including volumes. */
   definitions: Definition[];
   notes: string[];
 }
@@ -71,8 +71,8 @@ export function partsOf(scope: BackupScope | undefined): Part[] {
 }
 
 /**
- * Picks what was asked for and what that needs: a service its networks, configs, secrets and volumes; a container its
- * networks, volumes and the containers that it builds on; a stack all of its services and containers.
+ * Selects the requested objects and their dependencies. A service needs its networks, configs, secrets and volumes. A
+ * container needs its networks, volumes and required containers. A stack includes all its services and containers.
  *
  * @throws `swarm.unknownItem`, `core.unsupported`
  */
@@ -86,7 +86,7 @@ export function choose(all: readonly Definition[], scope: BackupScope | undefine
   }
   const asked = new Set(only.flatMap((selector) => select(all, selector)));
   const chosen = new Set(asked);
-  // A set that grows is walked to its end: what a container needs may need something, too.
+  // The loop also visits items added to the set, so indirect dependencies are included.
   for (const one of chosen) {
     const needs =
       one.kind === 'service'

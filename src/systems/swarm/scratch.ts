@@ -12,13 +12,13 @@ import { nodesIn, onOneNode } from './scratchRounds';
 
 const HOST = '127.0.0.1';
 
-/** In a network, with mounts and processes of its own: it reaches nobody, and ends with its first process. */
+/** Runs in its own network, mount and process namespaces, so it can reach nothing and ends with its first process. */
 const SCRIPT = `hostname "$0" && ip link set lo up && exec dockerd "$@"`;
 
 /**
- * A Docker engine of our own, a swarm of one node: the `dockerd` on PATH in namespaces of its own. It has no network, so
- * that it can pull no image: definitions and volumes come back, and no container starts. Where the configuration names
- * an engine for it, that one.
+ * Starts a single-node swarm for a rehearsal, using the `dockerd` on PATH in its own namespaces. It has no network and
+ * can't pull images, so definitions and volumes are restored but no container starts. If the configuration names a
+ * rehearsal engine, that is used instead.
  */
 export const startScratch: StartScratch = async (options, context) => {
   const { folder, env, contents, on } = options;

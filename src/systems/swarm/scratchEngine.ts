@@ -23,16 +23,16 @@ import { versionOf } from './restore/applyObjects';
 import { onOneNode } from './scratchRounds';
 
 const HOST = '127.0.0.1';
-/** Labels of a swarm that a rehearsal made: until when it is held, and which networks are its own. */
+/** The labels of a rehearsal's swarm: when its lease ends, and which networks it created. */
 const HELD = 'cluster-backup.rehearsal';
 const NETWORKS = 'cluster-backup.rehearsal-networks';
-/** Milliseconds for which a rehearsal says that it goes on, and after which it says so again. */
+/** The duration of a rehearsal's lease, and the interval at which it is renewed. */
 const HOLD_MS = 180_000;
 const BEAT_MS = 30_000;
 const MUST = 30_000;
-/** What an engine makes for itself; it leaves the last behind. */
+/** The networks that an engine creates itself. It leaves the last one behind when it leaves a swarm. */
 const BUILT_IN = ['bridge', 'host', 'none', 'ingress', 'docker_gwbridge'];
-/** What ssh needs. Nothing of Docker's: only the configuration says where this leads. */
+/** The variables that ssh needs. Docker's are left out, so that only the configuration selects the engine. */
 const OF_SSH = ['PATH', 'HOME', 'USERPROFILE', 'SystemRoot', 'SSH_AUTH_SOCK'];
 
 const volumesSchema = z.looseObject({
@@ -42,11 +42,11 @@ const networksSchema = z.array(z.looseObject({ Name: z.string() }));
 const clockSchema = z.looseObject({ SystemTime: z.string() });
 
 /**
- * Makes a swarm of one node on an engine that is there for rehearsals alone. Its node takes no tasks, so that no service
- * of the backup runs there, where it could reach what the cluster works with. All of it is removed at the end; what a
- * crash leaves, the next one removes.
+ * Creates a single-node swarm on an engine that is dedicated to rehearsals. The node is drained, so that no restored
+ * service runs and reaches what the real cluster uses. Everything is deleted at the end, or by the next rehearsal after
+ * a crash.
  *
- * @throws `swarm.notForDrills`, and nothing is left there; `docker.*`
+ * @throws `swarm.notForDrills`, leaving nothing on the engine; `docker.*`
  */
 export async function startOnEngine(
   { host, cluster }: ScratchPlace,
@@ -114,7 +114,9 @@ function refused({ where }: DockerEngine, why: string, left = 'nothing was chang
   });
 }
 
-/** Compares it with what the cluster says now; one that does not answer can't be what answers here. */
+/**
+ * Throws if the engine belongs to the cluster. A cluster that does not respond can't be the engine that just responded.
+ */
 async function refuseCluster(
   engine: DockerEngine,
   info: EngineInfo,
@@ -127,7 +129,7 @@ async function refuseCluster(
     const request = { purpose: 'list its nodes', signal };
     const nodes = await manager?.engine.json('/nodes', request, nodesSchema);
     const node = info.Swarm?.NodeID;
-    // Machines that were copied from one another share an engine's id.
+    // Cloned machines share an engine ID.
     const isEngine = all.some((one) => one.info.ID === info.ID && one.info.Name === info.Name);
     const isNode = node !== undefined && nodes?.some(({ ID }) => ID === node);
     const swarm = info.Swarm?.Cluster?.ID;
@@ -146,7 +148,7 @@ async function refuseCluster(
   }
 }
 
-/** What a rehearsal that was cut off has left. Any other swarm is somebody's. */
+/** Deletes the remains of an interrupted rehearsal. Throws for any other swarm, which belongs to someone else. */
 async function removeLeft(engine: DockerEngine, info: EngineInfo, log: Log): Promise<void> {
   const signal = AbortSignal.timeout(MUST);
   const isManager = info.Swarm?.ControlAvailable === true;
@@ -168,7 +170,10 @@ async function removeLeft(engine: DockerEngine, info: EngineInfo, log: Log): Pro
 
 const heldSchema = z.looseObject({ Spec: labelledSchema });
 
-/** @returns networks that the rehearsal makes, and that are to go again */
+/**
+ * Throws if the engine has volumes, or a network of the backup. @returns the networks that the rehearsal will create
+ * and delete
+ */
 async function refuseUsed(
   engine: DockerEngine,
   contents: Contents,
@@ -188,7 +193,7 @@ async function refuseUsed(
   return [...own, ...['docker_gwbridge'].filter((name) => !there.includes(name))];
 }
 
-/** Milliseconds by which the engine's clock is ahead of ours. */
+/** Returns how many milliseconds the engine's clock is ahead of ours. */
 async function clockOf(engine: DockerEngine, signal: AbortSignal): Promise<number> {
   const request = { purpose: 'ask for the time', signal };
   const { SystemTime } = await engine.json('/info', request, clockSchema);
@@ -203,12 +208,11 @@ async function beginSwarm(engine: DockerEngine, labels: Record<string, string>):
       Spec: { Labels: labels },
     },
     purpose: 'make a swarm for a rehearsal',
-    // Not cut short: whether it was made would not be known.
+    // Not cancellable, because it would then be unknown whether the swarm was created.
     signal: AbortSignal.timeout(2 * MUST),
   });
 }
 
-/** Says that the rehearsal goes on. */
 async function hold(engine: DockerEngine, until: string): Promise<void> {
   const request = { purpose: 'say that a rehearsal goes on', signal: AbortSignal.timeout(MUST) };
   const swarm = await engine.json('/swarm', request, heldSchema);
@@ -220,7 +224,10 @@ async function hold(engine: DockerEngine, until: string): Promise<void> {
   });
 }
 
-/** The swarm last: as long as it is there, the next one knows that there is something left. */
+/**
+ * Deletes everything that a rehearsal created. The engine leaves the swarm only after the volumes are deleted, because
+ * the swarm shows the next rehearsal that something is left.
+ */
 async function removeAll(engine: DockerEngine, networks: readonly string[]): Promise<void> {
   const signal = AbortSignal.timeout(2 * MUST);
   const request = { purpose: 'remove what a rehearsal made', signal };
@@ -240,7 +247,7 @@ async function removeAll(engine: DockerEngine, networks: readonly string[]): Pro
   await engine.json('/swarm/leave', { method: 'POST', query: { force: true }, ...request });
   for (const name of networks.filter((one) => one !== '')) {
     await remove(engine, `/networks/${encodeURIComponent(name)}`).catch((error: unknown) => {
-      // Those of the swarm went with it.
+      // The swarm's networks were deleted with it.
       if (!isStatus(error, 403, 404)) throw error;
     });
   }

@@ -8,7 +8,7 @@ import { deviceOf, isInMemory } from './restore/decideVolume';
 import { CODES } from './restore/model';
 import { KEEP_UNNAMED } from './restore/unnamed';
 
-/** What every swarm has of its own. */
+/** The kinds that differ from one swarm to another. */
 const MOVING = ['node', 'swarm', 'network'];
 const ALL = { limit: Infinity };
 const AT_NODE = /node\.id\s*[=!]=\s*@/i;
@@ -18,7 +18,7 @@ interface Volume {
   name: string;
 }
 
-/** Names of the backup's nodes; first the one with volumes. */
+/** Lists the backup's node names, those with volumes first. */
 export function nodesIn(contents: Contents): string[] {
   const names = ['volume/', 'node/'].flatMap((folder) =>
     contents.list(folder, ALL).entries.map(({ path }) => path.split('/')[1] ?? ''),
@@ -27,16 +27,16 @@ export function nodesIn(contents: Contents): string[] {
 }
 
 /**
- * How all nodes of a backup are rehearsed on one that takes the place of each. An engine has one volume of a name, and
- * a swarm one on every node: those of one name take turns. What would lead out of the engine stays out: volumes whose
- * data lies elsewhere are the cluster's own there, too.
+ * Plans how to rehearse all nodes of a backup on a single node. An engine can have only one volume of a name, but a
+ * swarm has one per node, so volumes with the same name are restored in separate rounds. Volumes stored outside Docker
+ * are left out, because they would point to the real cluster's data.
  */
 export async function onOneNode(
   host: string,
   contents: Contents,
 ): Promise<Pick<ScratchSystem, 'moving' | 'rounds' | 'bounds' | 'placeOf'>> {
   const nodes = nodesIn(contents);
-  // Nothing runs there, and each object is compared with the one of its name.
+  // Nothing runs in a rehearsal, and each object is compared with the one of the same name.
   const answers = {
     ...Object.fromEntries(nodes.map((node) => [`node:${node}`, host])),
     [KEEP_UNNAMED]: 'yes',
@@ -58,14 +58,14 @@ export async function onOneNode(
     }
   }
   for (const { path } of contents.list('network/', ALL).entries) {
-    // Each node has its own under this name.
+    // Each node has its own network with this name.
     const own = objectAt(await bodyOf(contents, path), ON_NODES);
     if (Object.keys(own).length > 1) except.push(path);
   }
   const bound = new Set<string>();
   if (nodes.some((node) => node !== host)) {
     for (const { path } of contents.list('service/', ALL).entries) {
-      // It names its node by an id, and another one there.
+      // The service refers to its node by ID, which is different in the rehearsal.
       if (AT_NODE.test(await textOf(contents, path))) bound.add(path);
     }
   }

@@ -19,7 +19,7 @@ import { messageOf } from '../../core/errors';
 import { runInContainer } from '../shared/docker/engine/exec';
 import { JoinedTar } from '../shared/tar/joinedTar';
 
-/** What a backup takes from running services, besides their definitions and volumes. */
+/** What a backup reads from running services, in addition to their definitions and volumes. */
 export interface ServiceParts {
   /** Values of secrets, by the secret's ID. */
   secrets: ReadonlyMap<string, Buffer>;
@@ -27,7 +27,7 @@ export interface ServiceParts {
   images: readonly LocalImage[];
   manifest: Pick<SwarmManifest, 'secrets' | 'dumps' | 'images'>;
   left: SwarmManifest['left'];
-  /** Dumps that were asked for in a way that can't be followed. */
+  /** Requested dumps that are configured incorrectly. */
   misnamed: LeftOut;
   notes: string[];
   tasks: readonly RunningTask[];
@@ -35,15 +35,15 @@ export interface ServiceParts {
 
 interface Scope {
   parts: readonly Part[];
-  /** Those that are backed up. */
+  /** The definitions that are backed up. */
   definitions: readonly Definition[];
   reached: ReachedEngines;
-  /** By the name of their node. */
+  /** By node name. */
   engines: ReadonlyMap<string, DockerEngine>;
   connections: SwarmConnections;
 }
 
-/** Finds out what there is of it. Values of secrets are read now, as they are small; all else when its turn comes. */
+/** Finds the secrets, dumps and images to back up. Secret values are small and are read now. The rest is read later. */
 export async function planServiceParts(
   { parts, definitions, reached, engines, connections }: Scope,
   context: RunContext,
@@ -95,7 +95,7 @@ export async function planServiceParts(
   };
 }
 
-/** Secrets of the swarm from running tasks, and those of Compose projects from their files. */
+/** Reads the swarm's secrets from running tasks, and those of Compose projects from their files. */
 async function readSecrets(
   secrets: readonly Definition[],
   tasks: readonly RunningTask[],
@@ -119,7 +119,7 @@ async function readSecrets(
   }
 }
 
-/** Writes the dumps, then the images. @returns what could not be read, by ID, and why */
+/** Writes the dumps, then the images. @returns why each failed one could not be read, by ID */
 export async function writeServiceParts(
   { dumps, images, tasks }: ServiceParts,
   engines: ReadonlyMap<string, DockerEngine>,
@@ -162,14 +162,14 @@ function imageNote(local: readonly LocalImage[]): string[] {
   ];
 }
 
-/** Seconds with almost no output after which a command counts as stuck. */
+/** A command with almost no output for this long counts as stalled. */
 const IDLE = 600;
 
 /**
- * Runs a dump command in a running task of its service, as the container's own user, and streams what it prints into
- * the archive.
+ * Runs a dump command in a running task of its service, as the container's user, and streams the output into the
+ * archive.
  *
- * @returns why the dump is not complete; undefined when it is
+ * @returns why the dump is incomplete, or undefined if it is complete
  */
 async function writeDump(
   { serviceId, service, command, id }: DumpCommand,
@@ -214,9 +214,9 @@ async function writeDump(
 }
 
 /**
- * Streams an image into the archive, as `docker save` gives it.
+ * Streams an image into the archive, in the format of `docker save`.
  *
- * @returns why it is not complete; undefined when it is
+ * @returns why the image is incomplete, or undefined if it is complete
  */
 async function writeImage(
   name: string,

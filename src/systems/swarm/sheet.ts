@@ -22,28 +22,28 @@ import { projectFilesText } from './containers/mountedFiles';
 
 /** A volume, a dump, an image or the Raft folder, as an archive contains it. */
 export interface ArchiveContent extends Omit<ContentSummary, 'sha256'> {
-  /** `volume/<node>/<name>`; absent for all others. */
+  /** `volume/<node>/<name>`. Absent for contents other than volumes. */
   id?: string;
   /** Empty for dumps and images. */
   node: string;
-  /** Of others than volumes: `raft`, `dump/shop_db/dump`, `image/web:1`. */
+  /** For contents other than volumes: `raft`, `dump/shop_db/dump`, `image/web:1`. */
   name: string;
   driver?: string;
   stack?: string;
   services: string[];
-  /** Services that were held at zero while it was read. */
+  /** Services that were scaled to zero while the volume was read. */
   stopped?: string[];
-  /** False where the archive ends or breaks before its end. */
+  /** False if the archive is cut off or damaged within this content. */
   whole: boolean;
 }
 
-/** What a reading of an archive found. */
+/** Everything that was found while reading an archive. */
 export interface ArchiveFindings {
-  /** Absent where a damaged archive did not yield it. */
+  /** Absent if it could not be read from a damaged archive. */
   manifest?: SwarmManifest;
   summary?: SwarmSummary;
   definitions: ListedDefinition[];
-  /** Stacks that are also there as Compose files. */
+  /** The stacks that have a Compose file in the archive. */
   stacks: string[];
   contents: ArchiveContent[];
 }
@@ -90,7 +90,7 @@ function sheetOf(found: ArchiveFindings, report: SnapshotReport, { error }: Read
   const { manifest, definitions, contents } = found;
   const files = report.counts['File'] ?? 0;
   const { refused } = report.facts;
-  // What is incomplete is among the notes already.
+  // Incomplete contents are already listed in the notes.
   const lines = Array.isArray(refused) ? refused.filter((one) => !one.startsWith(INCOMPLETE)) : [];
   const count = (kind: string) =>
     figure(definitions.filter((one) => one.kind === kind).length, kind);
@@ -128,7 +128,7 @@ const MODES: Readonly<Record<string, string>> = {
   cold: 'Cold: the engine was stopped',
 };
 
-/** @param live how many volumes were read while something may have written to them */
+/** @param readLiveCount how many volumes may have been written to while they were read */
 function factsOf(manifest: SwarmManifest, live: number | undefined): Fact[] {
   const { created, cluster, engine, swarm, mode, parts, only, raft } = manifest;
   const size = swarm && `${counted(swarm.nodes, 'node')}, ${counted(swarm.managers, 'manager')}`;
@@ -165,14 +165,14 @@ function verdictOn(found: ArchiveFindings, files: number, error: ReadBackup['err
   return { tone: 'warning', title: 'Incomplete', text };
 }
 
-/** What belongs to the cluster and is not in the archive. */
+/** Lists the cluster's objects that are not in the archive. */
 function leftOf({ manifest, summary }: ArchiveFindings) {
   const cutShort = named(manifest, summary?.incomplete);
   const left = (manifest?.left ?? []).map((one) => ({ ...one, name: nameOf(one.kind, one) }));
   return [...cutShort.map((one) => ({ ...one, reason: 'notKept' })), ...left];
 }
 
-/** Messages about folders of the archive, with the name of the volume or dump in each. */
+/** Adds the name of the volume or dump to messages about archive folders. */
 function named(manifest?: SwarmManifest, messages: { folder: string; message: string }[] = []) {
   const names = new Map(manifest?.volumes.map((one) => [one.folder, nameOf('volume', one)]));
   for (const one of manifest?.dumps ?? []) names.set(one.folder, `dump ${one.service}/${one.name}`);
@@ -189,7 +189,7 @@ function notesOf(found: ArchiveFindings): Notice | undefined {
   const line = ({ name, message }: { name: string; message: string }) => `${name}: ${message}`;
   const because = (reason: string) => left.filter((one) => one.reason === reason).map(line);
   const live = named(manifest, summary?.readLive).map(line);
-  // What was left out is in a group of its own.
+  // Objects that were left out have their own groups.
   const lines = (manifest?.notes ?? []).filter((note) => !note.startsWith('Left out: '));
   const tone = left.some(({ reason }) => reason !== 'notChosen') ? 'warning' : 'info';
   return listNotice(tone, left.length === 0 ? 'Notes' : 'What is not in this backup', [

@@ -5,19 +5,19 @@ import type { Definition, SwarmManifest } from './archive/layout';
 import type { EngineOf } from './volumes';
 
 type Entry = SwarmManifest['volumes'][number];
-/** The service that had an unnamed volume, and where. */
+/** The service that mounted an unnamed volume, and at which path. */
 export type MountedBy = NonNullable<Entry['mountedBy']>;
 
-/** Whether an engine chose the name of a volume (moby `volume/service`): nobody can mount it by that name later. */
+/** Whether the engine generated a volume's name (moby `volume/service`). Nothing mounts it by that name later. */
 export function isUnnamed(name: string): boolean {
   return /^[0-9a-f]{64}$/.test(name);
 }
 
 /**
- * Finds the services whose running tasks use unnamed volumes. No definition names these volumes, so without this a
- * restore could not give their content back to the service.
+ * Finds the services whose running tasks use unnamed volumes. No definition refers to these volumes, so a restore needs
+ * this to give their content back to the service.
  *
- * @returns what the manifest says of them, by the volume's id
+ * @returns the manifest fields, by volume ID
  */
 export async function unnamedMounts(
   volumes: readonly Definition[],
@@ -38,7 +38,7 @@ export async function unnamedMounts(
   return found;
 }
 
-/** By the volume's name. During an update a task may run twice: the newer container counts. */
+/** Returns the mounts by volume name. During an update a task may run twice, and the newer container counts. */
 async function mountsOn(
   engine: DockerEngine,
   signal: AbortSignal,
@@ -62,7 +62,7 @@ async function mountsOn(
   return new Map([...byPlace.values()].map(({ volume, mountedBy }) => [volume, mountedBy]));
 }
 
-/** `2` of `web.2.k3x…`; tasks of global services have their node's id there. */
+/** Returns `2` for `web.2.k3x…`. Tasks of global services have a node ID instead of a slot. */
 export function slotOf(task: string): number | undefined {
   const slot = /\.(\d{1,9})\.[^.]+$/.exec(task)?.[1];
   return slot === undefined ? undefined : Number(slot);

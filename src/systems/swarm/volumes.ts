@@ -15,18 +15,20 @@ import type { SwarmConnections } from './connections';
 import { nodeOf, type ClusterDefinitions } from './definitions';
 import { tryEach } from './retries';
 
-/** Engines by the volume that lies there. */
+/** Returns the engine that stores a volume. */
 export type EngineOf = (volume: Definition) => DockerEngine;
 
 /** A volume that a service mounts on a node whose engine was not reached. */
 interface UnreachedVolume {
   node: string;
-  /** As the service names it; may hold a template, e.g. `data-{{.Task.Slot}}`. */
+  /** The source in the service's mount. It may contain a template, such as `data-{{.Task.Slot}}`. */
   name: string;
   services: string[];
 }
 
-/** Names of the volumes a service mounts, templates unfilled; those without a name are left out. */
+/**
+ * Lists the names of the volumes that a service mounts. Templates are not expanded, and unnamed volumes are left out.
+ */
 export function mountedVolumes(service: SwarmService): string[] {
   const mounts = service.Spec.TaskTemplate?.ContainerSpec?.Mounts ?? [];
   return mounts.flatMap(({ Type, Source }) =>
@@ -34,7 +36,7 @@ export function mountedVolumes(service: SwarmService): string[] {
   );
 }
 
-/** Tells whether a mount's name can be that volume: templates stand for any text. */
+/** Whether a mount's source can refer to a volume. Templates match any text. */
 export function namesVolume(source: string, volume: string): boolean {
   if (!source.includes('{{')) return source === volume;
   const parts = source
@@ -43,7 +45,7 @@ export function namesVolume(source: string, volume: string): boolean {
   return new RegExp(`^${parts.join('.+')}$`).test(volume);
 }
 
-/** Those of the services that mount a volume of that name. */
+/** Returns the services that mount a volume with this name. */
 export function usersOf(services: readonly SwarmService[], volume: string): SwarmService[] {
   return services.filter((service) =>
     mountedVolumes(service).some((source) => namesVolume(source, volume)),
@@ -57,7 +59,7 @@ export function servicesOf(definitions: readonly Definition[]): SwarmService[] {
     .map(({ value }) => serviceSchema.parse(value));
 }
 
-/** Volumes that services mount on nodes that no given engine reaches, by the nodes' tasks. */
+/** Finds the volumes that services mount on nodes without a reachable engine, from the tasks on those nodes. */
 export async function unreachedVolumes(
   reached: ReachedEngines,
   { definitions, nodes }: ClusterDefinitions,
@@ -81,7 +83,7 @@ export async function unreachedVolumes(
   return [...found.values()];
 }
 
-/** Names of the nodes that no given engine reaches. */
+/** Lists the names of the nodes without a reachable engine. */
 export function unreachedNodes(
   reached: ReachedEngines,
   nodes: ReadonlyMap<string, string>,
@@ -90,7 +92,7 @@ export function unreachedNodes(
   return [...nodes].flatMap(([id, name]) => (seen.has(id) ? [] : [name]));
 }
 
-/** Tasks, of one service or of all; those that have ended included as far as the swarm remembers them. */
+/** Lists the tasks of one or all services, including ended tasks that are still in the swarm's history. */
 export async function listTasks(engine: DockerEngine, signal: AbortSignal, service?: string) {
   const query = service === undefined ? {} : { filters: JSON.stringify({ service: [service] }) };
   const request = { purpose: 'list its tasks', query, signal };
@@ -99,8 +101,8 @@ export async function listTasks(engine: DockerEngine, signal: AbortSignal, servi
 
 const listSchema = z.array(volumeSchema).nullish();
 /**
- * `Volumes` up to API 1.52; `VolumeUsage` from then on, its items only where details are asked for (moby
- * api/types/system/disk_usage.go).
+ * The field is `Volumes` before API 1.52, and `VolumeUsage` from then on, which has items only in a verbose request
+ * (moby api/types/system/disk_usage.go).
  */
 const usageSchema = z.looseObject({
   Volumes: listSchema,
@@ -110,13 +112,13 @@ const usageSchema = z.looseObject({
 export interface VolumeSize {
   /** Bytes on the disk. */
   bytes: number;
-  /** Containers that use it. */
+  /** The number of containers that use the volume. */
   users: number;
 }
 
 /**
- * What the engines say of their volumes' sizes, by id of the volume. An engine counts file by file, and old ones count
- * images and containers too: those that take longer than `seconds` are left out.
+ * Asks the engines for their volumes' sizes, by volume ID. Engines measure file by file, and old ones also measure
+ * images and containers. Engines that take longer than `timeoutSeconds` are left out.
  */
 export async function volumeSizes(
   reached: ReachedEngines,
@@ -142,7 +144,7 @@ export async function volumeSizes(
           sizes.set(id, { bytes, users: UsageData?.RefCount ?? 0 });
         }
       } catch (error) {
-        // Nothing hangs on it; what stops the whole does stop it.
+        // Sizes are optional, so only a cancellation is passed on.
         if (signal.aborted || isCancellation(error)) throw error;
       }
     }),
@@ -151,10 +153,10 @@ export async function volumeSizes(
 }
 
 /**
- * Tries to mount the volumes that an engine does not keep in its own folder: of plugins, and of far file systems. The
- * archive says beforehand which contents follow, so this is found out before its first byte.
+ * Tries to mount the volumes stored outside the engine's folder: those of plugins and remote file systems. The manifest
+ * lists the contents in advance, so this must be known before the archive is written.
  *
- * @returns why the others can't be read
+ * @returns the volumes that can't be read, with their errors
  */
 export async function unreadableVolumes(
   candidates: readonly Definition[],
@@ -177,7 +179,7 @@ export async function unreadableVolumes(
   }
 }
 
-/** A folder below the engine's data root. */
+/** Whether a volume is a plain folder in the engine's data root. */
 function isPlain({ value }: Definition): boolean {
   const { Driver, Options } = volumeSchema.parse(value);
   return Driver === 'local' && Object.keys(Options ?? {}).length === 0;

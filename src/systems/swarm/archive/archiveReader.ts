@@ -18,38 +18,38 @@ import {
 } from './layout';
 import { memberOf, mismatch, missing, outOfOrder, refuseMember, type Member } from './members';
 
-/** The list of members stays in memory. This is enough for some 250,000 definitions. */
+/** Limits the list of members, which stays in memory. It is enough for about 250,000 definitions. */
 const MAX_SUMS_BYTES = 32 << 20;
 
-/** Told what an archive holds while its bytes pass. Buffers are only lent. */
+/** Receives the parts of an archive while it is read. Buffers are valid only during the call. */
 export interface ArchiveListener {
   definition?: OnDefinition;
   stack?(name: string, yaml: string): void;
-  /** Manifest, definitions and stacks are complete. */
+  /** Called when the manifest, definitions and stacks are complete. */
   headEnd?(): void;
   contentBegin?(folder: string): void;
-  /** An entry of the content in hand, before its bytes. Throws to refuse it. */
+  /** Called for each entry of the current content, before its bytes. Throw to reject the entry. */
   entry?(entry: TarEntry): void;
-  /** Bytes of the content's tar; `settled` of them, from its beginning, belong to entries that have passed. */
+  /** Receives bytes of the content's tar. The first `settled` bytes of that tar belong to accepted entries. */
   content?(slice: Buffer, settled: number): void;
   contentEnd?(summary: ContentSummary): void;
 }
 
 /**
- * Reads a `.swarm.tar` once, in constant memory, and refuses all that a whole one can't have: other or missing
- * members, another order, wrong sums and counts, broken tars inside.
+ * Reads a `.swarm.tar` in one pass and constant memory. Rejects unexpected or missing members, a wrong order, wrong
+ * checksums or counts, and damaged inner tars.
  */
 export class ArchiveReader {
   readonly head: HeadReader;
-  /** Contents that came whole. */
+  /** The contents that have been read completely. */
   readonly contents: ContentSummary[] = [];
   summary: SwarmSummary | undefined;
-  /** The content in hand. */
+  /** The content that is being read. */
   open: ContentReader | undefined;
   private readonly tar: TarReader;
   private readonly names = new Set<string>();
   private readonly sums: string[] = [];
-  /** Of the contents, in the manifest's order; known once the head has ended. */
+  /** The folders of the contents, in the manifest's order. Set when the head ends. */
   private folders: readonly string[] = [];
   private readonly closedFolders = new Set<string>();
   private sumsBytes = 0;
@@ -59,7 +59,7 @@ export class ArchiveReader {
   private text = Buffer.alloc(0);
   private textFill = 0;
   private headBytes = 0;
-  /** The piece in hand is one of zeros, and its map is read in their place. */
+  /** Whether the current piece is all zeros, and stored as a sparse map. */
   private isHole = false;
   private isDone = false;
 
@@ -82,12 +82,12 @@ export class ArchiveReader {
     return this.head.manifest;
   }
 
-  /** Takes the next bytes. Throws errors of area `snapshot`. */
+  /** Reads the next bytes. Throws `snapshot.*`. */
   push(chunk: Buffer): void {
     this.tar.push(chunk);
   }
 
-  /** No more bytes come. Throws `snapshot.truncated`, `snapshot.missingMember`. */
+  /** Ends the input. Throws `snapshot.truncated`, `snapshot.missingMember`. */
   finish(): SwarmSummary {
     this.tar.finish();
     if (this.manifest === undefined) this.head.end();
@@ -178,7 +178,7 @@ export class ArchiveReader {
       this.isDone = true;
       return;
     }
-    // A content has one sum, in the summary.
+    // Pieces have no checksums: the summary has one for the whole content.
     if (member.kind === 'piece') {
       if (!this.isHole) return;
       if (!this.text.equals(HOLE_MAP)) {
@@ -199,7 +199,7 @@ export class ArchiveReader {
     else this.head.take(member, name, this.text);
   }
 
-  /** Before the summary and the sums, everything else is complete. */
+  /** Checks that everything is complete that must come before the summary or the checksums. */
   private enterEnd(kind: 'summary' | 'sums'): void {
     if (kind === 'sums') {
       if (this.summary === undefined) throw missing(SUMMARY_MEMBER);
@@ -218,7 +218,7 @@ export class ArchiveReader {
     this.listener.headEnd?.();
   }
 
-  /** All of the content in hand has come: whoever knows that sooner than the next member tells it may say so. */
+  /** Ends the current content. A caller can use this to end it before the next member arrives. */
   closeContent(): ContentSummary | undefined {
     if (this.open === undefined) return undefined;
     const summary = this.open.end();
@@ -270,10 +270,10 @@ export class ArchiveReader {
 }
 
 /**
- * Compares a SHA256SUMS with what was computed: all members but pieces, in their order, as `sha256sum` prints them.
+ * Compares SHA256SUMS with the computed checksums of all members except pieces, in order and in `sha256sum` format.
  *
- * @param lines `<hex>  <name>\n`, of every such member before it
- * Throws `snapshot.badSums`, `snapshot.badChecksum`.
+ * @param lines `<hex>  <name>\n` for each of those members
+ * @throws `snapshot.badSums`, `snapshot.badChecksum`
  */
 function compareSums(listed: Buffer, lines: readonly string[]): void {
   let at = 0;

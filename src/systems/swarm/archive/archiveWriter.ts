@@ -32,60 +32,57 @@ import {
 } from './layout';
 
 /**
- * Bytes that a reader is ahead of whoever takes the archive. Few: buffers that live long cost V8 full collections, a
- * third of a backup's time.
+ * How far the writer may be ahead of the archive's consumer. Kept small: long-lived buffers cause full garbage
+ * collections in V8, which took a third of a backup's time.
  */
 const AHEAD_BYTES = 1 << 18;
 
-/** A volume's tar on its way into an archive. */
+/** Writes one content, such as a volume's tar, to an archive. */
 export interface ContentWriter {
   /**
-   * Appends; resolves when the bytes are taken (back-pressure). They are not copied: leave them unchanged.
+   * Appends bytes, and resolves when they are consumed (back-pressure). They are not copied, so do not change them.
    *
-   * @throws `snapshot.badTar`, `snapshot.trailingData` when they are no sound tar
+   * @throws `snapshot.badTar`, `snapshot.trailingData` if they are not a valid tar
    */
   write(chunk: Uint8Array): Promise<void>;
   /**
-   * @param problem why it is not all of the volume; left out when it is
-   * @throws `snapshot.truncated` when the tar has not reached its end
+   * @param problem why the content is incomplete, if it is
+   * @throws `snapshot.truncated` if the tar has not reached its end
    */
   end(problem?: string): Promise<ContentSummary>;
 }
 
-/** Writes a `.swarm.tar`. Every call resolves when its bytes are taken; the order is that of layout.ts. */
+/** Writes a `.swarm.tar` in the order given in layout.ts. Each call resolves when its bytes are consumed. */
 export interface SwarmArchiveWriter {
-  /**
-   * The archive, read and checked as it leaves; fails when the writer fails. Destroying it makes every further call
-   * fail.
-   */
+  /** The archive, verified as it is read. It fails if the writer fails. Destroying it makes all further calls fail. */
   readonly stream: Readable;
-  /** What the check found; to be asked when the stream has ended. */
+  /** Returns the result of the verification. Call it after the stream has ended. */
   report(): Promise<SnapshotReport>;
   manifest(manifest: SwarmManifest): Promise<void>;
   definition(definition: Pick<Definition, 'kind' | 'name' | 'node' | 'value'>): Promise<void>;
-  /** The value of a secret that the manifest names. */
+  /** Writes the value of a secret that the manifest lists. */
   secret(id: string, value: Buffer): Promise<void>;
   /** @param yaml the stack as a Compose file */
   stack(name: string, yaml: string): Promise<void>;
   /** Begins the next content: the manifest's volumes in their order, then the Raft folder. */
   content(folder: string): ContentWriter;
-  /** Notes of a content of a consistent backup that something may have written to it meanwhile. */
+  /** Records that a content of a consistent backup may have been written to while it was read. */
   readLive(folder: string, message: string): void;
   finish(finished: Date): Promise<void>;
-  /** Ends it for good: whoever reads the stream gets the error. */
+  /** Aborts the archive, and fails its stream with the error. */
   fail(error: Error): void;
 }
 
-/** Opens a writer; nothing is kept in memory but a piece or two. */
+/** Creates a writer, which keeps only one or two pieces in memory. */
 export function createSwarmArchive(): SwarmArchiveWriter {
   return new ArchiveWriter();
 }
 
 /**
- * Writes an archive while somebody reads it. What `write` throws fails the stream, and so does a cancel; `write` is told
- * by its signal that nobody reads any more.
+ * Streams an archive while `write` produces it. The stream fails if `write` throws or the run is cancelled. The signal
+ * given to `write` aborts when the consumer stops reading.
  *
- * @returns the archive, and when nothing is written to it any more
+ * @returns the archive, and a promise that resolves when writing has ended
  */
 export function streamArchive(
   context: RunContext,
@@ -125,12 +122,12 @@ class ArchiveWriter implements SwarmArchiveWriter {
   private open = false;
   private failure: Error | undefined;
   private readonly checker = new SwarmChecker();
-  /** Called when more of the archive was read, or when no more will be. */
+  /** Called when more of the archive has been read, or reading has stopped. */
   private wasRead = (): void => undefined;
 
   constructor() {
     this.stream = Readable.from(this.read(), { objectMode: false, highWaterMark: AHEAD_BYTES });
-    // Told by the call that runs into it.
+    // The call that causes the error reports it.
     this.pack.on('error', () => undefined);
     this.stream.once('close', () => {
       if (this.pack.destroyed) return;
@@ -152,7 +149,7 @@ class ArchiveWriter implements SwarmArchiveWriter {
     }
   }
 
-  /** Its sum and counts as they were read from the archive itself: so they are taken once. */
+  /** Gets a content's checksum and counts from the verification of the archive, so they are computed only once. */
   private async readBack(folder: string, bytes: number): Promise<ContentSummary> {
     while (this.failure === undefined && this.checker.contentBytes < bytes) {
       await new Promise<void>((resolve) => (this.wasRead = resolve));
@@ -265,12 +262,12 @@ class ArchiveWriter implements SwarmArchiveWriter {
     await this.member(name, [bytes], bytes.length);
   }
 
-  /** The engine fills the holes of sparse files with zeros; here they take next to nothing. */
+  /** Writes a piece. The engine fills the holes of sparse files with zeros, which are stored as sparse members. */
   private piece(name: string, chunks: Uint8Array[], size: number): Promise<void> {
     const isEmpty = size === PIECE_BYTES && chunks.every(isZeros);
     if (!isEmpty || ++this.emptyPieces <= FULL_EMPTY_PIECES) return this.member(name, chunks, size);
     const at = name.lastIndexOf('/') + 1;
-    // What does not know the form finds the map under another name, and no false piece.
+    // A tar without sparse support extracts the map under this other name, instead of a wrong piece.
     const other = `${name.slice(0, at)}GNUSparseFile.0/${name.slice(at)}`;
     return this.member(other, [HOLE_MAP], HOLE_MAP.length, {
       'GNU.sparse.major': '1',
@@ -319,10 +316,10 @@ function gone(): Error {
   return new Error('The archive is not read any more.');
 }
 
-/** Takes a member whose size is known; resolves when it has been read on. */
+/** Writes a member of known size, and resolves when it has been consumed. */
 type TakeMember = (name: string, chunks: Uint8Array[], size: number) => Promise<void>;
 
-/** Cuts a content into pieces without copying it: one is filled while the one before is read on. */
+/** Splits a content into pieces without copying. One piece is filled while the previous one is consumed. */
 class PieceWriter implements ContentWriter {
   private readonly tar: InnerTar | undefined;
   private chunks: Uint8Array[] = [];
@@ -354,7 +351,7 @@ class PieceWriter implements ContentWriter {
 
   async end(problem?: string): Promise<ContentSummary> {
     this.tar?.finish();
-    // Each content has a piece: an empty file is one line feed.
+    // Every content needs a piece, so an empty file is stored as one line feed.
     if (this.bytes === 0) await this.write(Buffer.from('\n'));
     if (this.fill > 0) await this.piece();
     await this.underWay;
@@ -368,7 +365,7 @@ class PieceWriter implements ContentWriter {
     this.pieces++;
     await this.underWay;
     this.underWay = this.take(pieceMember(this.folder, this.pieces), chunks, fill);
-    // Told by the next call that waits for it.
+    // The next call that awaits this promise reports the error.
     this.underWay.catch(() => undefined);
   }
 }

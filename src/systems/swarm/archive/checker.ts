@@ -30,15 +30,15 @@ const ROWS: readonly (readonly [string, DefinitionKind])[] = [
   ['Node', 'node'],
 ];
 
-/** Begins the line of a content that could not be read to its end. */
+/** The prefix of the report line for a content that could not be read to its end. */
 export const INCOMPLETE = 'snapshot.incomplete:';
 
-/** What stays of an archive once it has been read. */
+/** Collects the facts for the report while an archive is read. */
 class ReportFacts {
   private readonly servers: SnapshotReport['servers'] = [];
-  /** Why a content will be refused, by its folder. */
+  /** Why a restore will reject a content, by folder. */
   private readonly reasons = new Map<string, string>();
-  /** Entries whose times no engine can set, by the folder of the content. */
+  /** The number of entries with times that no engine can set, by folder. */
   private readonly lostTimes = new Map<string, number>();
 
   definition({ kind, value }: Definition): void {
@@ -51,7 +51,7 @@ class ReportFacts {
     });
   }
 
-  /** A content that a restore will refuse. */
+  /** Records that a restore will reject the content. */
   refused(folder: string, { code, message }: ClusterBackupError): void {
     this.reasons.set(folder, `${code}: ${message}`);
   }
@@ -60,7 +60,7 @@ class ReportFacts {
     this.lostTimes.set(folder, (this.lostTimes.get(folder) ?? 0) + 1);
   }
 
-  /** Of a whole archive, or of what came of it. */
+  /** Builds the report for the archive, or for the part read so far. */
   report(reader: ArchiveReader, contentBytes: number): SnapshotReport {
     const { manifest } = reader;
     const contents = [
@@ -78,7 +78,7 @@ class ReportFacts {
     const volumes = contents.filter(
       (one) => isWhole(one) && !isPlainContent(one.folder) && !isImage(one),
     );
-    // What ends such a content is no reason by itself.
+    // The marker that ends an incomplete content is not reported as a second reason.
     const reasons = [
       ...incomplete.map(
         ({ folder, message }) => `${INCOMPLETE} ${folder} is not whole: ${message}`,
@@ -124,7 +124,7 @@ class ReportFacts {
   }
 }
 
-/** `<sha256> <bytes> <folder>`: what a restore compares a volume with. */
+/** Formats `<sha256> <bytes> <folder>`, which a restore compares a volume with. */
 function sumOf({ sha256, bytes, folder }: ContentSummary): string {
   return `${sha256} ${bytes} ${folder}`;
 }
@@ -159,8 +159,8 @@ function factsOf(
 }
 
 /**
- * Checks a swarm archive in one pass and constant memory while its bytes go by. What a volume holds that will not be
- * restored (a device, a path that leads out) is no damage: it is told in the report.
+ * Verifies a swarm archive in one pass and constant memory. Volume entries that will not be restored (a device, a path
+ * outside the volume) do not count as damage, but are listed in the report.
  */
 export class SwarmChecker implements SnapshotChecker {
   private readonly reader: ArchiveReader;
@@ -170,7 +170,7 @@ export class SwarmChecker implements SnapshotChecker {
   private bytes = 0;
   private isOver = false;
 
-  /** @param listener told of what is read besides */
+  /** @param listener also receives what is read */
   constructor(
     private readonly listener: ArchiveListener = {},
     sums: Sums = 'taken',
@@ -204,19 +204,19 @@ export class SwarmChecker implements SnapshotChecker {
     return this.reader.summary;
   }
 
-  /** Contents so far, also the one that the archive broke in. */
+  /** The contents read so far, including the one in which the archive broke off. */
   get contents(): (Omit<ContentSummary, 'sha256'> & { whole: boolean })[] {
     const { contents, open } = this.reader;
     const whole = contents.map(({ sha256: _, ...content }) => ({ ...content, whole: true }));
     return open === undefined ? whole : [...whole, { ...open.soFar(), whole: false }];
   }
 
-  /** Bytes of the content in hand that were read. */
+  /** The number of bytes read of the current content. */
   get contentBytes(): number {
     return this.reader.open?.bytes ?? 0;
   }
 
-  /** All of the content in hand has come. */
+  /** Ends the current content. */
   closeContent(): ContentSummary | undefined {
     return this.reader.closeContent();
   }
@@ -263,7 +263,7 @@ export class SwarmChecker implements SnapshotChecker {
   }
 }
 
-/** The archive of a swarm: layout.ts. */
+/** The format of swarm backups. See layout.ts. */
 export const swarmFormat: SnapshotFormat = {
   id: 'swarm',
   title: 'Swarm backup',

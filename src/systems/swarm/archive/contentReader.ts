@@ -10,15 +10,15 @@ type ContentCounts = Pick<
   'files' | 'directories' | 'links' | 'special' | 'fileBytes'
 >;
 
-/** Counts what is in the tar of a volume while its bytes pass; a broken one throws at once. */
+/** Counts the entries of a volume's tar as it is read, and throws as soon as the tar is invalid. */
 export class InnerTar {
   /** Entries so far. */
   readonly counts: ContentCounts = { files: 0, directories: 0, links: 0, special: 0, fileBytes: 0 };
   private readonly reader: TarReader;
 
   /**
-   * @param folder of the content in the archive, for messages
-   * @param onEntry told of each entry before its content; throws to refuse it
+   * @param folder the content's folder in the archive, for messages
+   * @param onEntry called for each entry before its bytes; throw to reject the entry
    */
   constructor(
     folder: string,
@@ -30,7 +30,7 @@ export class InnerTar {
     );
   }
 
-  /** Bytes from the beginning that belong to entries which have passed. */
+  /** The number of leading bytes that belong to accepted entries. */
   get settled(): number {
     return this.reader.settled;
   }
@@ -40,7 +40,7 @@ export class InnerTar {
     this.reader.push(chunk);
   }
 
-  /** Throws `snapshot.truncated` where the tar has not reached its end. */
+  /** Throws `snapshot.truncated` if the tar has not reached its end. */
   finish(): void {
     this.reader.finish();
   }
@@ -57,12 +57,14 @@ export class InnerTar {
   }
 }
 
-/** Whether the sums of contents are taken and compared, or those that stand in the archive believed. */
+/** Whether the checksums of contents are computed and compared (`taken`), or copied from the archive (`believed`). */
 export type Sums = 'taken' | 'believed';
 
 const ONE_FILE = { files: 1, directories: 0, links: 0, special: 0 };
 
-/** Checks one content as its pieces come: in sequence, each full but the last, the tar in them whole. */
+/**
+ * Verifies one content: its pieces must be in sequence, all but the last must be full, and their tar must be intact.
+ */
 export class ContentReader {
   /** Tar bytes so far. */
   bytes = 0;
@@ -72,7 +74,7 @@ export class ContentReader {
   /** Undefined for a plain file. */
   private readonly tar: InnerTar | undefined;
 
-  /** @param sums `believed`: none is taken, and the summary's is put in its place */
+  /** @param sums with `believed`, no checksum is computed and the summary's is used */
   constructor(
     readonly folder: string,
     sums: Sums,
@@ -82,18 +84,18 @@ export class ContentReader {
     this.tar = isPlainContent(folder) ? undefined : new InnerTar(folder, onEntry);
   }
 
-  /** What came until now. */
+  /** Returns the counts so far. */
   soFar(): Omit<ContentSummary, 'sha256'> {
     const { folder, bytes, pieces } = this;
     return { folder, bytes, pieces, ...(this.tar?.counts ?? { ...ONE_FILE, fileBytes: bytes }) };
   }
 
-  /** Bytes from the beginning of the tar whose entries have all passed. */
+  /** The number of leading bytes that belong to accepted entries. */
   get settled(): number {
     return this.tar?.settled ?? this.bytes;
   }
 
-  /** A piece begins. Throws `snapshot.missingMember`, `snapshot.tooLarge`. */
+  /** Begins a piece. Throws `snapshot.missingMember`, `snapshot.tooLarge`. */
   piece(piece: number, size: number): void {
     const isNext = piece === this.pieces + 1 && this.lastSize === PIECE_BYTES;
     if (!isNext) {
@@ -116,14 +118,14 @@ export class ContentReader {
     this.tar?.push(slice);
   }
 
-  /** All pieces came. Throws `snapshot.truncated`. */
+  /** Ends the content. Throws `snapshot.truncated`. */
   end(): ContentSummary {
     this.tar?.finish();
     return { ...this.soFar(), sha256: this.hash?.digest('hex') ?? '' };
   }
 }
 
-/** Throws `snapshot.badChecksum`, `snapshot.countMismatch` where a content is not what the summary states. */
+/** Throws `snapshot.badChecksum` or `snapshot.countMismatch` if a content does not match the summary. */
 export function compareContent(found: ContentSummary, stated: ContentSummary): void {
   if (found.sha256 !== stated.sha256) {
     throw snapshotErrors.badChecksum({

@@ -4,11 +4,11 @@ import { listAt, objectAt, textAt, valueAt } from './jsonValues';
 import type { Json } from './jsonValues';
 import type { Definition, DefinitionKind } from './layout';
 
-/** What a service is, in a few words. */
+/** A short description of a service. */
 export interface ServiceFacts {
   image: string;
   mode: 'replicated' | 'global' | 'replicatedJob' | 'globalJob';
-  /** Wanted tasks, where the mode has a number. */
+  /** The desired number of tasks, if the mode has one. */
   replicas?: number;
   /** `volume data → /data (read-only)` */
   mounts: string[];
@@ -19,15 +19,15 @@ export interface ServiceFacts {
   configs: string[];
 }
 
-/** A definition as it is listed. No config data. */
+/** A definition for display in a list, without config data. */
 export interface ListedDefinition extends Omit<Definition, 'value'> {
   service?: ServiceFacts;
   container?: ContainerFacts;
-  /** One line on what it is, for others than services and containers: `overlay, attachable`. */
+  /** A short description, for kinds other than services and containers: `overlay, attachable`. */
   detail?: string;
 }
 
-/** Lists definitions with what is worth a column. */
+/** Reduces definitions to the facts shown in a list. */
 export function listDefinitions(definitions: readonly Definition[]): ListedDefinition[] {
   const networks = new Map<unknown, string>();
   for (const { kind, name, value } of definitions) {

@@ -16,28 +16,28 @@ import {
   type SwarmManifest,
 } from './layout';
 
-/** All of an archive that comes before its contents. */
+/** Everything in an archive that comes before the contents. */
 export interface SwarmHead {
   manifest: SwarmManifest;
   definitions: Definition[];
   /** Values of secrets by the secret's ID. */
   secrets: ReadonlyMap<string, Buffer>;
   stacks: { name: string; yaml: string }[];
-  /** Of the contents of these members, in their order: the same in every archive with the same head. */
+  /** The checksum of these members, in order. Archives with the same head have the same checksum. */
   sha256: string;
 }
 
-/** Told of each definition as it comes, with the text as it stands in the archive. */
+/** Receives each definition, with its text as stored in the archive. */
 export type OnDefinition = (definition: Definition, text: Buffer) => void;
 
-/** Reads the members before the contents: by schema, in their order, each in its place. */
+/** Reads the members before the contents, and validates their schema, order and path. */
 export class HeadReader {
   manifest: SwarmManifest | undefined;
-  /** Definitions by kind: how many, and their bytes. */
+  /** The number and total size of the definitions, by kind. */
   readonly counts = new Map<string, { count: number; bytes: number }>();
   /** Values of secrets by the secret's ID. */
   readonly secrets = new Map<string, Buffer>();
-  /** Hex; known once the head has ended. */
+  /** In hex. Set when the head ends. */
   sha256: string | undefined;
   private readonly hash = createHash('sha256');
   private stage = 0;
@@ -47,7 +47,7 @@ export class HeadReader {
     private readonly onStack?: (name: string, yaml: string) => void,
   ) {}
 
-  /** Says whether a member may come now. Throws `snapshot.badOrder`, `snapshot.missingMember`. */
+  /** Checks that the member may come next. Throws `snapshot.badOrder`, `snapshot.missingMember`. */
   enter(member: Member, name: string): void {
     const stage = ['manifest', 'definition', 'secret', 'stack'].indexOf(member.kind);
     if (this.manifest === undefined && stage > 0) throw missing(MANIFEST_MEMBER);
@@ -55,7 +55,7 @@ export class HeadReader {
     this.stage = stage;
   }
 
-  /** Takes a whole member. Throws `snapshot.badManifest`, `snapshot.badDefinition`. */
+  /** Reads a complete member. Throws `snapshot.badManifest`, `snapshot.badDefinition`. */
   take(member: Member, name: string, bytes: Buffer): void {
     this.hash.update(bytes);
     if (member.kind === 'manifest') this.manifest = parseManifest(bytes);
@@ -64,7 +64,7 @@ export class HeadReader {
     else if (member.kind === 'stack') this.onStack?.(member.name, bytes.toString('utf8'));
   }
 
-  /** No more of the head comes. Throws `snapshot.missingMember`, `snapshot.countMismatch`. */
+  /** Ends the head. Throws `snapshot.missingMember`, `snapshot.countMismatch`. */
   end(): void {
     if (this.sha256 !== undefined) return;
     if (this.manifest === undefined) throw missing(MANIFEST_MEMBER);

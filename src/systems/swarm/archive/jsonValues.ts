@@ -10,37 +10,36 @@ export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** The value that a path of keys leads to; undefined where there is none. */
+/** Returns the value at a path of keys, or undefined. */
 export function valueAt(parent: unknown, ...path: string[]): Json | undefined {
   let value = parent as Json | undefined;
   for (const key of path) value = isObject(value) ? value[key] : undefined;
   return value;
 }
 
-/** The object that stands there; an empty one where there is none. */
+/** Returns the object at a path, or an empty object. */
 export function objectAt(parent: unknown, ...path: string[]): JsonObject {
   const value = valueAt(parent, ...path);
   return isObject(value) ? value : {};
 }
 
-/** The list that stands there; an empty one where there is none. */
+/** Returns the array at a path, or an empty array. */
 export function listAt(parent: unknown, ...path: string[]): Json[] {
   const value = valueAt(parent, ...path);
   return Array.isArray(value) ? value : [];
 }
 
-/** The text that stands there; undefined where there is none. */
+/** Returns the string at a path, or undefined. */
 export function textAt(parent: unknown, ...path: string[]): string | undefined {
   const value = valueAt(parent, ...path);
   return typeof value === 'string' ? value : undefined;
 }
 
-/** A copy without some keys. */
 export function without(value: JsonObject, ...keys: string[]): JsonObject {
   return Object.fromEntries(Object.entries(value).filter(([key]) => !keys.includes(key)));
 }
 
-/** A copy of some keys only, as far as they are said. */
+/** Copies the given keys, except those that are null or undefined. */
 export function picked(value: JsonObject, ...keys: string[]): JsonObject {
   return Object.fromEntries(
     keys.flatMap((key) => {
@@ -50,12 +49,11 @@ export function picked(value: JsonObject, ...keys: string[]): JsonObject {
   );
 }
 
-/** Takes a key out, in place. */
 export function drop(value: JsonObject, key: string): void {
   Reflect.deleteProperty(value, key);
 }
 
-/** A copy that shares nothing with the original. Numbers that fit are numbers, whichever way they were read. */
+/** Makes a deep copy. Bigints that fit in a number become numbers. */
 export function copyOf(value: Json): Json {
   if (Array.isArray(value)) return value.map(copyOf);
   if (isObject(value)) {
@@ -65,10 +63,10 @@ export function copyOf(value: Json): Json {
   return value;
 }
 
-/** Orders texts in the same way in every locale. */
+/** Compares strings independently of the locale. */
 export const byCode = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** A copy whose keys stand in order, at every depth. */
+/** Makes a deep copy with sorted keys. */
 export function ordered(value: Json): Json {
   if (Array.isArray(value)) return value.map(ordered);
   if (!isObject(value)) return value;
@@ -76,7 +74,7 @@ export function ordered(value: Json): Json {
   return Object.fromEntries(keys.map((key) => [key, ordered(value[key] ?? null)]));
 }
 
-/** Sorts what is a set by what `key` says of each item; equal ones stay as they stood. */
+/** Returns a copy of the list, stably sorted by `key`. */
 export function sortedBy(list: Json[], key: (item: Json) => string): Json[] {
   return list
     .map((item) => ({ item, key: key(item) }))
@@ -84,7 +82,7 @@ export function sortedBy(list: Json[], key: (item: Json) => string): Json[] {
     .map(({ item }) => item);
 }
 
-/** JSON as it stands in an archive: pretty, bigints as integers, a line feed at its end. */
+/** Formats JSON as archives store it: indented, with bigints as integers and a final line feed. */
 export function toJson(value: unknown): string {
   return `${stringify(value, undefined, 2) ?? 'null'}\n`;
 }
@@ -103,13 +101,13 @@ export function fromJson(text: string): unknown {
   });
 }
 
-/** Whether it is null, or an empty text, list or object. */
+/** Whether the value is null, or an empty string, array or object. */
 export function isEmpty(value: Json): boolean {
   if (value === null || value === '') return true;
   return typeof value === 'object' && Object.keys(value).length === 0;
 }
 
-/** A path for people, one key longer: `Spec.Name`, `Labels["a.b"]`. */
+/** Appends a key to a readable path: `Spec.Name`, `Labels["a.b"]`. */
 export function pathTo(path: string, key: string): string {
   if (!/^[A-Za-z_]\w*$/.test(key)) return `${path}[${JSON.stringify(key)}]`;
   return path === '' ? key : `${path}.${key}`;

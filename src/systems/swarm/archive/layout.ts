@@ -2,44 +2,44 @@ import * as z from 'zod';
 import { maskSharePasswords } from '../../../core/redact';
 
 /*
- * A `.swarm.tar` is a plain POSIX tar, its members in this order:
+ * A `.swarm.tar` is a plain POSIX tar with these members, in this order:
  *
- *   manifest.json                       what it is, what is in it and what is not
- *   definitions/swarm.json              the engine's own JSON, an object a file
- *   definitions/nodes/<node>.json       networks/, secrets/, configs/, services/ alike
+ *   manifest.json                       what the backup contains, and what it leaves out
+ *   definitions/swarm.json              the engine's own JSON, one file per object
+ *   definitions/nodes/<node>.json       likewise networks/, secrets/, configs/, services/
  *   definitions/volumes/<node>/<volume>.json
- *   definitions/containers/<node>/<container>.json   those of no service; what else one engine has, alike
- *   secrets/<name>                      values of secrets, where they were asked for
- *   stacks/<stack>.compose.yaml         where the stack can be written so without loss
- *   volumes/<node>/<volume>/tar.000001  the volume's tar as the engine gave it, in pieces:
- *                                       a tar states sizes beforehand, and the engine does not know them
- *   dumps/<service>/<name>/data.000001  what a dump command wrote, in pieces
- *   images/<name>/tar.000001            an image as `docker load` takes it, in pieces
- *   raft/tar.000001                     the `swarm` folder of a manager's data root, alike
- *   summary.json                        what was counted while it was written, with the SHA-256 of each volume
- *   SHA256SUMS                          of every member before it but the pieces, as `sha256sum -c` reads it
+ *   definitions/containers/<node>/<container>.json   standalone containers; likewise other objects of one engine
+ *   secrets/<name>                      values of secrets, if requested
+ *   stacks/<stack>.compose.yaml         if the stack can be converted without loss
+ *   volumes/<node>/<volume>/tar.000001  the volume's tar as the engine sent it, in pieces, because a tar
+ *                                       needs each size in advance and the engine does not report it
+ *   dumps/<service>/<name>/data.000001  the output of a dump command, in pieces
+ *   images/<name>/tar.000001            an image for `docker load`, in pieces
+ *   raft/tar.000001                     the `swarm` folder of a manager's data root, in pieces
+ *   summary.json                        counts made while writing, and the SHA-256 of each volume
+ *   SHA256SUMS                          of all earlier members except pieces, for `sha256sum -c`
  *
- * By hand: tar -xOf FILE --wildcards 'volumes/node1/data/tar.*' | tar -x -C /where/to
- *          tar -xOf FILE --wildcards 'dumps/shop_db/all/data.*' > all.sql
+ * To extract by hand:
+ *   tar -xOf FILE --wildcards 'volumes/node1/data/tar.*' | tar -x -C /where/to
+ *   tar -xOf FILE --wildcards 'dumps/shop_db/all/data.*' > all.sql
  */
 
-/** File ending of a swarm backup. */
 export const SWARM_ENDING = '.swarm.tar';
 export const MANIFEST_MEMBER = 'manifest.json';
 export const SUMMARY_MEMBER = 'summary.json';
 export const SUMS_MEMBER = 'SHA256SUMS';
-/** Bytes of a piece; the last one of a content is shorter. */
+/** The size of a piece. The last piece of a content can be shorter. */
 export const PIECE_BYTES = 1 << 20;
 /**
- * Pieces of nothing but zeros that an archive has in full; further ones are members of GNU's sparse form. `tar` fills
- * them up again; the first versions of this project do not read them, so what is common stays as it was.
+ * How many all-zero pieces an archive stores in full. Further ones are GNU sparse members, which `tar` expands. The
+ * first versions of this project cannot read those, so typical archives avoid them.
  */
 export const FULL_EMPTY_PIECES = 64;
-/** What such a member has in place of its bytes: the map of a file that is one hole (GNU tar, sparse format 1.0). */
+/** The body of a sparse member: the map of a file that is a single hole (GNU tar, sparse format 1.0). */
 export const HOLE_MAP = Buffer.concat([Buffer.from(`1\n${PIECE_BYTES}\n0\n`)], 512);
-/** The bytes that it stands for. */
+/** The bytes that `HOLE_MAP` stands for. */
 export const HOLE = Buffer.alloc(PIECE_BYTES);
-/** Definitions, stacks and the manifest together: they are held in memory. */
+/** The maximum total size of the definitions, stacks and manifest, which are kept in memory. */
 export const MAX_HEAD_BYTES = 256 << 20;
 
 /** Kinds of definitions, in the order in which a restore creates them. */
@@ -56,16 +56,16 @@ export const DEFINITION_KINDS = [
 export type DefinitionKind = (typeof DEFINITION_KINDS)[number];
 
 /**
- * Kinds of which each engine has its own. Networks, configs and secrets are the swarm's when they name no node; configs
- * and secrets of a node are files that Compose projects mount.
+ * The kinds that can belong to a single engine. Networks, configs and secrets without a node belong to the swarm.
+ * Configs and secrets with a node are files that Compose projects mount.
  */
 const OF_NODES: ReadonlySet<DefinitionKind> = new Set([
   ...(['network', 'secret', 'config', 'volume', 'container'] as const),
 ]);
 
-/** The label that Docker gives to all that belongs to a stack. */
+/** The label that Docker puts on every object of a stack. */
 export const STACK_LABEL = 'com.docker.stack.namespace';
-/** The label that Compose gives to all that belongs to a project: a stack on an engine in no swarm. */
+/** The label that Compose puts on every object of a project, which is like a stack without a swarm. */
 export const PROJECT_LABEL = 'com.docker.compose.project';
 
 /** The stack or Compose project that an object belongs to, by its labels. */
@@ -77,8 +77,9 @@ export function stackIn(labels: unknown): string | undefined {
 }
 
 /**
- * Label of a volume that a restore of ours made: tells it from every other one of its name. An engine's own time of
- * creation does not: it changes with every file that comes or goes in the volume's folder. No part of a definition.
+ * The label that identifies a volume created by a restore among volumes of the same name. The engine's creation time
+ * cannot do that: it changes whenever a file is added to or deleted from the volume's folder. The label is not part of
+ * a definition.
  */
 export const RESTORED_LABEL = 'cluster-backup.restored';
 
@@ -88,23 +89,19 @@ export interface Definition {
   id: string;
   kind: DefinitionKind;
   name: string;
-  /** Host name of the node that has it: of volumes, containers and networks of one engine. */
+  /** The host name of the node, for volumes, containers and networks of a single engine. */
   node?: string;
   stack?: string;
-  /**
-   * The engine's own JSON, whole; integers beyond 2^53 are bigints. A secret's has no payload, the swarm's no join
-   * tokens.
-   */
+  /** The engine's complete JSON, without secret values and join tokens. Integers beyond 2^53 are bigints. */
   value: Record<string, unknown>;
 }
 
-/** The id of a definition. */
 export function definitionId(kind: DefinitionKind, name: string, node?: string): string {
   if (kind === 'swarm') return 'swarm';
   return node === undefined || !OF_NODES.has(kind) ? `${kind}/${name}` : `${kind}/${node}/${name}`;
 }
 
-/** The first definition of a kind with this name, on whichever node. */
+/** Finds the first definition with this kind and name, on any node. */
 export function findDefinition(
   definitions: readonly Definition[],
   kind: DefinitionKind,
@@ -116,7 +113,7 @@ export function findDefinition(
 const safe = (name: string): string =>
   encodeURIComponent(name).replace(/^\.+$/, (dots) => dots.replaceAll('.', '%2E'));
 
-/** Where a definition stands in the archive. */
+/** Returns the path of a definition in the archive. */
 export function definitionMember(definition: Pick<Definition, 'kind' | 'name' | 'node'>): string {
   const { kind, name, node } = definition;
   if (kind === 'swarm') return 'definitions/swarm.json';
@@ -148,12 +145,12 @@ export function imageFolder(name: string): string {
   return `images/${safe(name)}`;
 }
 
-/** Whether a content is a plain file, and no tar. */
+/** Whether a content is a plain file instead of a tar. */
 export function isPlainContent(folder: string): boolean {
   return folder.startsWith(DUMPS);
 }
 
-/** Member of the n-th piece (from 1) of a content. */
+/** Returns the path of a content's piece. Pieces are numbered from 1. */
 export function pieceMember(folder: string, piece: number): string {
   const kind = isPlainContent(folder) ? 'data' : 'tar';
   return `${folder}/${kind}.${String(piece).padStart(6, '0')}`;
@@ -161,12 +158,11 @@ export function pieceMember(folder: string, piece: number): string {
 
 const SECRET = 'secret/';
 
-/** Member with the value of a secret, as tasks have it. @param id `secret/db_password` */
+/** Returns the path of the member with a secret's value. @param id `secret/db_password` */
 export function secretMember(id: string): string {
   return `secrets/${safe(id.slice(SECRET.length))}`;
 }
 
-/** The ID of the secret in such a member. */
 export function secretId(name: string): string {
   return SECRET + name;
 }
@@ -176,7 +172,7 @@ export function stackMember(stack: string): string {
 }
 
 const text = z.string().max(4096);
-/** May repeat what an engine said; earlier versions stored the passwords of shares in it. */
+/** Text that may quote an engine. Earlier versions stored the passwords of shares in it. */
 const remark = text.overwrite(maskSharePasswords);
 const isoTime = z.iso.datetime({ offset: true });
 const count = z.number().int().nonnegative();
@@ -186,21 +182,21 @@ const left = z.object({
   name: text,
   node: text.optional(),
   /**
-   * `notReached`: no given engine has it. `notChosen`: left out by the request or the configuration. `notKept`: it was
-   * asked for and could not be read, so the backup is incomplete.
+   * `notReached`: none of the configured engines has it. `notChosen`: the request or the configuration leaves it out.
+   * `notKept`: it was requested but could not be read, so the backup is incomplete.
    */
   reason: z.enum(['notReached', 'notChosen', 'notKept']),
   message: remark,
 });
 
-/** `manifest.json` of the archive: known before the first byte of content. */
+/** The archive's `manifest.json`, written before any content. */
 export const swarmManifestSchema = z.object({
   format: z.literal('cluster-backup/swarm'),
   version: z.literal(1),
   created: isoTime,
-  /** Version of this project that wrote it. */
+  /** The version of this project that wrote the backup. */
   by: text,
-  /** Name in the configuration. */
+  /** The cluster's name in the configuration. */
   cluster: text,
   engine: z.object({
     name: text,
@@ -209,7 +205,7 @@ export const swarmManifestSchema = z.object({
     os: text.optional(),
     architecture: text.optional(),
   }),
-  /** Absent where the engine is in no swarm. */
+  /** Absent if the engine is not in a swarm. */
   swarm: z
     .object({
       id: text,
@@ -238,16 +234,16 @@ export const swarmManifestSchema = z.object({
       stack: text.optional(),
       /** Services that mount it. */
       services: z.array(text),
-      /** Services that were scaled to zero while it was read, by earlier releases. */
+      /** Services that earlier releases scaled to zero while the volume was read. */
       stopped: z.array(text).optional(),
       /**
-       * Of an unnamed volume: the service whose task had it at `path`. `slot` tells the tasks of a replicated service
-       * apart.
+       * For an unnamed volume: the service whose task mounted it at `path`. `slot` identifies the task of a replicated
+       * service.
        */
       mountedBy: z.object({ service: text, path: text, slot: count.optional() }).optional(),
     }),
   ),
-  /** What dump commands wrote; the contents follow those of the volumes. */
+  /** The output of dump commands. These contents follow the volumes. */
   dumps: z
     .array(
       z.object({
@@ -256,7 +252,7 @@ export const swarmManifestSchema = z.object({
         service: text,
         name: text,
         folder: text,
-        /** Reads the dump from its standard input, in a task of the service. */
+        /** The command that loads the dump from standard input, in a task of the service. */
         load: text.optional(),
       }),
     )
@@ -265,7 +261,7 @@ export const swarmManifestSchema = z.object({
   images: z
     .array(
       z.object({
-        /** As services name it. */
+        /** The name that services use. */
         name: text,
         folder: text,
         /** Nodes that have it. */
@@ -273,18 +269,18 @@ export const swarmManifestSchema = z.object({
       }),
     )
     .optional(),
-  /** What belongs to the cluster and is not in here. */
+  /** Objects of the cluster that are not in the backup. */
   left: z.array(left),
   raft: z
     .object({
       folder: z.literal(RAFT_FOLDER),
       node: text,
-      /** Of the manager: a restore needs the same address and the same engine version. */
+      /** The manager's address. A restore needs the same address and engine version. */
       address: text.optional(),
       engineVersion: text.optional(),
       /** `hot`: read while the engine was running, which Docker does not promise to be readable. */
       taken: z.enum(['hot', 'cold']),
-      /** When true, the unlock key is needed to read it; it is not in here. */
+      /** If true, reading the state needs the unlock key, which is not in the backup. */
       autolock: z.boolean(),
     })
     .optional(),
@@ -301,9 +297,9 @@ export function contentFolders(manifest: SwarmManifest): string[] {
 
 const contentSummarySchema = z.object({
   folder: text,
-  /** Of the pieces joined: the tar as the engine gave it. */
+  /** The checksum of the joined pieces: the tar as the engine sent it. */
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
-  /** Of that tar. */
+  /** The size of that tar. */
   bytes: count,
   pieces: count,
   files: count,
@@ -312,33 +308,30 @@ const contentSummarySchema = z.object({
   links: count,
   /** Devices, pipes, sockets. */
   special: count,
-  /** Of the files' content. */
+  /** The total size of the files. */
   fileBytes: count,
 });
 export type ContentSummary = z.infer<typeof contentSummarySchema>;
 
-/** `summary.json` of the archive: what could only be known at the end. */
+/** The archive's `summary.json`, with the facts that are known only at the end. */
 export const swarmSummarySchema = z.object({
   finished: isoTime,
   contents: z.array(contentSummarySchema),
   /**
-   * Contents that could not be read to their end, though the manifest names them. Each is a sound tar all the same, with
-   * what had come before and the device `INCOMPLETE_MARK`, for which versions that do not know this field refuse to
-   * restore it.
+   * Contents in the manifest that could not be read to their end. Each is still a valid tar, with the entries read so
+   * far and the device `INCOMPLETE_MARK`. That device makes versions without this field refuse to restore it.
    */
   incomplete: z.array(z.object({ folder: text, message: remark })).optional(),
-  /**
-   * Of a consistent backup: contents that were read while something may have written to them, and why. They are complete.
-   */
+  /** Contents of a consistent backup that may have been written to while they were read, and why. They are complete. */
   readLive: z.array(z.object({ folder: text, message: remark })).optional(),
 });
 export type SwarmSummary = z.infer<typeof swarmSummarySchema>;
 
 export type Left = SwarmManifest['left'][number];
 
-/** What of a cluster is not in its backup, and which of it is lacking: it was asked for, and could have been read. */
+/** The objects that are not in a backup, and those among them that make it incomplete. */
 export interface LeftOut {
   left: Left[];
-  /** Ids: `volume/node1/data`, `node/node2` for volumes there that nobody knows of. */
+  /** IDs such as `volume/node1/data`, or `node/node2` for the unknown volumes of a node. */
   incomplete: string[];
 }

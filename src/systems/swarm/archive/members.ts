@@ -20,7 +20,7 @@ import {
   type DefinitionKind,
 } from './layout';
 
-/** What a member of an archive is by its name. */
+/** The meaning of an archive member, derived from its name. */
 export type Member =
   | { kind: 'manifest' | 'summary' | 'sums' }
   | { kind: 'definition'; of: DefinitionKind; name: string; node?: string }
@@ -28,7 +28,7 @@ export type Member =
   | { kind: 'stack'; name: string }
   | { kind: 'piece'; folder: string; piece: number };
 
-/** Reads a member's name; undefined for one that no writer gives. */
+/** Parses a member's name. Returns undefined for a name that the writer never produces. */
 export function memberOf(name: string): Member | undefined {
   if (name === MANIFEST_MEMBER) return { kind: 'manifest' };
   if (name === SUMMARY_MEMBER) return { kind: 'summary' };
@@ -44,7 +44,7 @@ export function memberOf(name: string): Member | undefined {
   const secret = secretOf(name);
   if (secret !== undefined) return secretMember(secret.id) === name ? secret : undefined;
   const found = definitionOf(name) ?? stackOf(name);
-  // One name a thing: another spelling of it is no name.
+  // Each object has exactly one name, so other spellings are rejected.
   if (found?.kind === 'definition') {
     return definitionMember({ ...found, kind: found.of }) === name ? found : undefined;
   }
@@ -76,9 +76,9 @@ function decoded(text: string | undefined): string | undefined {
 }
 
 /**
- * The definition that stands in a member.
+ * Builds the definition from a member and its parsed JSON.
  *
- * @returns undefined where the value is of another object than its place says
+ * @returns undefined if the JSON describes a different object than the member's path
  */
 export function placedDefinition(
   member: Member & { kind: 'definition' },
@@ -96,7 +96,7 @@ function names(kind: DefinitionKind, value: Record<string, unknown>, name: strin
   if (kind === 'volume' || kind === 'network') return value['Name'] === name;
   if (kind === 'container') return value['Name'] === `/${name}`;
   if (kind !== 'node') return valueAt(spec, 'Name') === name;
-  // Two nodes may have the same host name; the second is then told apart by more.
+  // Two nodes can have the same host name. The second one then has a suffix.
   const host = valueAt(value, 'Description', 'Hostname');
   return typeof host === 'string' ? name.startsWith(host) : value['ID'] === name;
 }
@@ -107,7 +107,7 @@ function stackOfValue(value: Record<string, unknown>): string | undefined {
   );
 }
 
-/** Refuses what may not stand in an archive at all, each for its own reason. */
+/** Returns the error that explains why an entry is not allowed in an archive. */
 export function refuseMember({ path, type }: TarEntry): ClusterBackupError {
   const shown = JSON.stringify(path.slice(0, 200));
   if (/^([/\\]|[A-Za-z]:)|(^|[/\\])\.\.([/\\]|$)/.test(path)) {

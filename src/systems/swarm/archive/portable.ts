@@ -32,16 +32,16 @@ export interface Portable {
   kind: DefinitionKind;
   name: string;
   node?: string;
-  /** Names in place of ids; nothing that the engine allocates or would choose itself; keys in order. */
+  /** Has names instead of IDs, no allocated or default values, and sorted keys. */
   body: JsonObject;
 }
 
-/** Names of what definitions refer to, by the ids of the cluster they come from. */
+/** Maps the IDs of the source cluster to names. */
 export type NameMap = Readonly<Record<ReferenceKind, ReadonlyMap<string, string>>> & {
   readonly container?: ContainerNames;
 };
 
-/** The names in a set of definitions: give all of a backup, or all of a cluster. */
+/** Builds the name map. Pass all definitions of a backup or cluster. */
 export function nameMapOf(definitions: readonly Definition[]): NameMap {
   const maps = {
     network: new Map<string, string>(),
@@ -59,22 +59,19 @@ export function nameMapOf(definitions: readonly Definition[]): NameMap {
 }
 
 /**
- * What each node has of a network that holds settings only, by the node's name: such a one belongs to its node, and
- * networks of the swarm take their settings from it (`ConfigFrom`).
+ * The key for each node's version of a config-only network, by node name. Such a network belongs to its node, and swarm
+ * networks take their settings from it (`ConfigFrom`).
  */
 export const ON_NODES = 'OnNodes';
 
-/** Stands before a node's host name where the engine has the node's id. */
+/** The prefix of a host name that replaces a node ID. */
 const NODE_MARK = '@';
 
-/**
- * Values where absent and present differ though empty: the modes say by their key alone what they are, and so do the
- * targets of a config.
- */
+/** Keys for which empty differs from absent: a service mode or config target is identified by its key alone. */
 const KEPT_EMPTY = new Set(['Replicated', 'Global', 'ReplicatedJob', 'GlobalJob', 'Runtime']);
-/** Maps of the user's own keys and values; none of them is a default. */
+/** Maps with user-defined keys and values, which have no defaults. */
 const FREE = new Set(['Labels', 'Options', 'DriverOpts', 'Sysctls', 'AuxiliaryAddresses']);
-/** Numbers and truth values where absent and zero differ. */
+/** Numbers and booleans for which zero differs from absent. */
 const KEPT_ZERO = new Set([
   'Replicas',
   'MaxConcurrent',
@@ -84,10 +81,10 @@ const KEPT_ZERO = new Set([
   'SwapBytes',
   'MemorySwappiness',
 ]);
-/** Objects that are complete when they are there at all. */
+/** Objects that keep their zero values if they are present. */
 const WHOLE = new Set(['UpdateConfig', 'RollbackConfig', 'RestartPolicy', 'Ulimits', 'File']);
 
-/** Without what is empty, unsaid or, when `zeros`, nought. */
+/** Removes empty and null values. With `dropZeros`, also removes 0 and false. */
 function pruned(value: Json, zeros: boolean): Json {
   if (Array.isArray(value)) {
     return value.map((item) => (isObject(item) ? pruned(item, zeros) : item));
@@ -126,7 +123,7 @@ function networkBody(value: JsonObject): JsonObject {
   if (ipam.Driver === 'default') delete ipam.Driver;
   const options = without(objectAt(value, 'Options'), VXLAN_IDS);
   const result = pruned({ ...body, Options: options, IPAM: ipam }, true) as JsonObject;
-  // Every network has IPv4 unless it is said not to; engines before API 1.47 say nothing.
+  // IPv4 is on by default, and engines before API 1.47 do not report it.
   if (value.EnableIPv4 === false) result.EnableIPv4 = false;
   else delete result.EnableIPv4;
   const nodes = Object.entries(objectAt(value, ON_NODES));
@@ -163,7 +160,7 @@ function bodyOf(kind: DefinitionKind, value: JsonObject, names: NameMap): JsonOb
     case 'config': {
       const own = picked(spec, 'Name', 'Labels', 'Templating');
       const more = picked(spec, kind === 'config' ? 'Data' : 'Driver');
-      // Mode and owner, of a file that a Compose project mounts.
+      // `File` has the mode and owner of a file that a Compose project mounts.
       return pruned({ ...own, ...more, ...picked(value, 'File') }, true) as JsonObject;
     }
     case 'node':
@@ -182,10 +179,10 @@ function bodyOf(kind: DefinitionKind, value: JsonObject, names: NameMap): JsonOb
 }
 
 /**
- * A definition without what belongs to its cluster: ids have become names, and what the engine allocates, counts or
- * would choose itself is gone. Two definitions mean the same when their portable forms are equal.
+ * Removes what is specific to a cluster from a definition: IDs become names, and allocated, counted and default values
+ * are dropped. Two definitions are equivalent if their portable forms are equal.
  *
- * An id that `names` does not know stays as it is, so it differs from every name.
+ * An ID that is not in `names` is kept, so it differs from every name.
  */
 export function portable(definition: Definition, names: NameMap): Portable {
   const { kind, name, node } = definition;
@@ -194,7 +191,7 @@ export function portable(definition: Definition, names: NameMap): Portable {
   return { kind, name, ...defined({ node }), body };
 }
 
-/** Text that a person can read and that comes back as the same bytes; undefined when it is not. */
+/** Decodes base64 to text. Returns undefined if the text is unreadable or does not encode back to the same bytes. */
 export function readableText(base64: string): string | undefined {
   const bytes = Buffer.from(base64, 'base64');
   const text = bytes.toString('utf8');
@@ -204,8 +201,8 @@ export function readableText(base64: string): string | undefined {
 }
 
 /**
- * A portable form as JSON that two of them can be compared by, line by line. A config's data that is UTF-8 text
- * stands as its lines in `Data (text)`; joined by line feeds they are the data again. Other data stays base64.
+ * Formats a portable definition as JSON for a line-by-line comparison. A config's UTF-8 data appears as lines under
+ * `Data (text)`, which give the data when joined by line feeds. Other data stays base64.
  */
 export function portableText(portable: Portable): string {
   const body: Record<string, Json> = {};
@@ -231,7 +228,7 @@ function walk(a: Json | undefined, b: Json | undefined, path: string, found: str
     const objects = [...a, ...b].every(isObject);
     const before = found.length;
     a.forEach((item, index) => walk(item, b[index], `${path}[${index}]`, found));
-    // In a list of words the list is what differs.
+    // For a list of plain values, report the list instead of its items.
     if (!objects && found.length > before) found.splice(before, Infinity, path);
     return;
   }
@@ -239,8 +236,8 @@ function walk(a: Json | undefined, b: Json | undefined, path: string, found: str
 }
 
 /**
- * Where two portable forms differ, as readable paths: `TaskTemplate.ContainerSpec.Image`,
- * `Labels["com.example.tier"]`. None when they mean the same.
+ * Lists the paths at which two portable definitions differ: `TaskTemplate.ContainerSpec.Image`,
+ * `Labels["com.example.tier"]`.
  */
 export function differences(a: Portable, b: Portable): string[] {
   const found: string[] = [];

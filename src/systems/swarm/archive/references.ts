@@ -1,13 +1,13 @@
 import { copyOf, isObject, listAt, objectAt, textAt } from './jsonValues';
 import type { JsonObject } from './jsonValues';
 
-/** VNI of an overlay network: the allocator gives it. */
+/** The option with an overlay network's VNI, which the allocator assigns. */
 export const VXLAN_IDS = 'com.docker.network.driver.overlay.vxlanid_list';
 
-/** What a service may name by an id of its own cluster. */
+/** The kinds of objects that a service can refer to by ID. */
 export type ReferenceKind = 'network' | 'secret' | 'config' | 'node';
 
-/** Where a service lists secrets and configs, and the fields of each with its ID and its name. */
+/** The fields in which a service lists secrets and configs, each with its ID and name field. */
 export const REFERENCES = [
   ['Secrets', 'secret', 'SecretID', 'SecretName'],
   ['Configs', 'config', 'ConfigID', 'ConfigName'],
@@ -26,20 +26,20 @@ export const NETWORK_SETTINGS = [
   'Labels',
 ];
 
-/** Another name for what is referred to; the answer stands in its place. */
+/** Returns the replacement for a reference. */
 export type Rename = (kind: ReferenceKind, id: string, name: string | undefined) => string;
 
 const NODE_CONSTRAINT = /^(\s*node\.id\s*(?:==|!=)\s*)(\S+)(\s*)$/i;
 
-/** The node that a placement constraint names; undefined when it names none. */
+/** Returns the node ID in a placement constraint, if there is one. */
 export function constrainedNode(constraint: string): string | undefined {
   return NODE_CONSTRAINT.exec(constraint)?.[2];
 }
 
 /**
- * A service's spec in which every id has been given to `rename`. Networks that old services keep beside the task
- * template are moved into it, where the engine looks first.
- * Follows moby `daemon/cluster/services.go` populateNetworkID, `api/types/swarm/container.go`.
+ * Copies a service's spec and replaces every ID using `rename`. Networks that old services list outside the task
+ * template are moved into it, where the engine looks first. Follows moby `daemon/cluster/services.go`
+ * populateNetworkID, `api/types/swarm/container.go`.
  */
 export function withReferences(spec: JsonObject, rename: Rename): JsonObject {
   const service = copyOf(spec) as JsonObject;

@@ -6,33 +6,33 @@ import type { NameMap } from './portable';
 import { NETWORK_SETTINGS, REFERENCES, VXLAN_IDS, withReferences } from './references';
 import type { ReferenceKind } from './references';
 
-/** What stands on the target cluster for a name of the backup's. */
+/** The object on the target cluster that corresponds to a name in the backup. */
 interface TargetId {
   id: string;
-  /** Its name there: another one when it was restored under another name. */
+  /** Differs from the name in the backup if the object was restored under another name. */
   name: string;
 }
 
-/** Finds what a name of the backup's is on the target cluster; nodes by host name. */
+/** Looks up names from the backup on the target cluster. Nodes are looked up by host name. */
 export type TargetIds = Readonly<Record<ReferenceKind, (name: string) => TargetId | undefined>> & {
-  /** Another name for a volume, when it is restored under one. */
+  /** Returns the new name of a volume that is restored under another name. */
   volume?: (name: string) => string | undefined;
 };
 
 export interface ReplayOptions {
   /** Create it under this name. */
   name?: string;
-  /** A secret's payload, base64. */
+  /** A secret's value, in base64. */
   data?: string;
-  /** Publish the ports that the engine had given, instead of having new ones given. */
+  /** Publish the ports that the engine had assigned, instead of getting new ones. */
   pinPorts?: boolean;
-  /** Let the image's tag say what runs, not the digest that was found when it was created. */
+  /** Run the image by its tag, not by the digest that was resolved when the service was created. */
   stripDigest?: boolean;
   /** Let the engine choose a network's addresses, instead of those that were in use. */
   freeAddresses?: boolean;
 }
 
-/** A name that the target cluster does not have; an id when the backup does not know its name either. */
+/** A reference that the target cluster lacks. `name` is an ID if the backup has no name for it. */
 export interface Missing {
   kind: ReferenceKind;
   name: string;
@@ -40,14 +40,14 @@ export interface Missing {
 
 interface Replay {
   /**
-   * Body of `POST /services/create`, `/networks/create`, `/secrets/create`, `/configs/create`, `/volumes/create`,
-   * `/nodes/{id}/update` or `/swarm/update`. Only to be sent when nothing is unresolved.
+   * The body for `POST /services/create`, `/networks/create`, `/secrets/create`, `/configs/create`, `/volumes/create`,
+   * `/nodes/{id}/update` or `/swarm/update`. Send it only if `unresolved` is empty.
    */
   body: JsonObject;
   unresolved: Missing[];
 }
 
-/** Networks that every node has; the engine finds its own by the name. */
+/** The networks that every node has. The engine finds them by name. */
 const PREDEFINED = new Set(['host', 'bridge', 'none', 'nat']);
 
 function serviceBody(
@@ -91,7 +91,7 @@ function serviceBody(
   return { body, unresolved: [...unresolved.values()] };
 }
 
-/** Gives the ports without a number the one that the engine had chosen. */
+/** Gives each port without a published number the one that the engine had assigned. */
 function pinPorts(spec: JsonObject, given: Json[]): void {
   for (const port of listAt(spec, 'EndpointSpec', 'Ports')) {
     if (!isObject(port) || (port.PublishedPort ?? 0) !== 0) continue;
@@ -107,7 +107,7 @@ function pinPorts(spec: JsonObject, given: Json[]): void {
 }
 
 function networkBody(value: JsonObject, options: ReplayOptions): JsonObject {
-  // An engine refuses it with a field that is not of the settings (moby libnetwork, validateConfiguration).
+  // The engine rejects a config-only network with other fields (moby libnetwork, validateConfiguration).
   if (value.ConfigOnly === true) {
     return picked(value, 'Name', 'ConfigOnly', 'EnableIPv6', 'IPAM', 'Options', 'Labels');
   }
@@ -116,7 +116,7 @@ function networkBody(value: JsonObject, options: ReplayOptions): JsonObject {
   if (from !== undefined && from !== '') body.ConfigFrom = { Network: from };
   drop(objectAt(body, 'Options'), VXLAN_IDS);
   if (options.freeAddresses) delete objectAt(body, 'IPAM').Config;
-  // Engines before API 1.47 do not know the field; saying nothing means IPv4.
+  // Engines before API 1.47 do not support this field, and IPv4 is the default.
   if (body.EnableIPv4 === true) delete body.EnableIPv4;
   body.Labels ??= {};
   return body;
@@ -145,7 +145,7 @@ function bodyOf({ kind, value }: Definition, options: ReplayOptions): JsonObject
     case 'node':
       return picked(spec, 'Name', 'Labels', 'Role', 'Availability');
     default: {
-      // A rotation that was asked for once is not asked for again.
+      // Do not repeat a CA rotation.
       delete objectAt(spec, 'CAConfig').ForceRotate;
       return spec;
     }
@@ -153,10 +153,10 @@ function bodyOf({ kind, value }: Definition, options: ReplayOptions): JsonObject
 }
 
 /**
- * The body that creates a definition again, with the target cluster's ids. Nothing is left out that was said; what the
- * backup's cluster had allocated is.
+ * Builds the request body that recreates a definition, with the target cluster's IDs. It keeps all explicit settings,
+ * and leaves out what the source cluster had allocated.
  *
- * @param names names by the ids of the backup's own cluster: `nameMapOf` of all its definitions
+ * @param names `nameMapOf` of all definitions in the backup
  */
 export function replayBody(
   definition: Definition,

@@ -2,7 +2,7 @@ import { drop, isObject, listAt, objectAt, sortedBy, textAt } from './jsonValues
 import type { Json, JsonObject } from './jsonValues';
 
 const SECOND = 1_000_000_000;
-/** What the engine does when nothing is said: swarmkit `api/defaults/service.go`. */
+/** The engine's defaults, from swarmkit `api/defaults/service.go`. */
 const UPDATE: JsonObject = {
   Parallelism: 1,
   Delay: 0,
@@ -22,7 +22,7 @@ const same = (a: JsonObject, b: JsonObject): boolean =>
 const said = (value: JsonObject): JsonObject =>
   Object.fromEntries(Object.entries(value).filter(([, item]) => item !== null && item !== ''));
 
-/** Fills what was left out; goes away when nothing but the engine's own choice is left. */
+/** Fills in omitted fields, and deletes the key if the result equals the defaults. */
 function fill(parent: JsonObject, key: string, unsaid: JsonObject, whole: JsonObject): void {
   const value = parent[key];
   if (!isObject(value)) {
@@ -44,7 +44,7 @@ const setOf = (parent: JsonObject, key: string, by: (item: Json) => string): voi
 };
 const itself = (item: Json): string => (typeof item === 'string' ? item : JSON.stringify(item));
 
-/** A constraint in one spelling: `node.role==manager`. */
+/** Normalizes the spelling of a constraint: `node.role==manager`. */
 function constraint(item: Json): Json {
   if (typeof item !== 'string') return item;
   const [, key, operator, value] = /^\s*([^=!\s]+)\s*(==|!=)\s*(.*?)\s*$/s.exec(item) ?? [];
@@ -76,8 +76,8 @@ const port = (item: Json): string =>
     .join();
 
 /**
- * Takes out of a service's spec, in place, what the engine would do anyway, and orders what is a set, so that equal
- * services look equal whichever tool wrote them.
+ * Removes defaults from a service's spec and sorts its sets, in place, so that equivalent services are equal whichever
+ * tool created them.
  */
 export function withoutDefaults(spec: JsonObject): void {
   const task = objectAt(spec, 'TaskTemplate');

@@ -4,7 +4,7 @@ import { SwarmChecker } from './checker';
 import type { Definition } from './layout';
 import { nameMapOf, portable, portableText } from './portable';
 
-/** Takes down the definitions and Compose files of an archive, which come before its volumes. */
+/** Collects the definitions and Compose files of an archive, which come before its volumes. */
 export class SwarmTexts extends SwarmChecker implements TextsReader {
   private readonly found: Found;
 
@@ -45,7 +45,7 @@ export class SwarmTexts extends SwarmChecker implements TextsReader {
 
 interface Found {
   definitions: Definition[];
-  /** By id, as they stand in the archive. */
+  /** By ID, as stored in the archive. */
   texts: Map<string, Buffer>;
   stacks: Map<string, string>;
   all: boolean;

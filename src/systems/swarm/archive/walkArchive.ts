@@ -5,7 +5,7 @@ import { ArchiveReader, type ArchiveListener } from './archiveReader';
 import type { SwarmHead } from './headReader';
 import type { ContentSummary, Definition, SwarmSummary } from './layout';
 
-/** Keeps the head of an archive as it passes. */
+/** Collects the head of an archive while it is read. */
 class HeadCollector {
   /** Complete once the head has ended. */
   head: SwarmHead | undefined;
@@ -28,10 +28,10 @@ class HeadCollector {
 }
 
 /**
- * Reads manifest, definitions and stacks, then destroys the stream: contents are not read. They are at most
- * `MAX_HEAD_BYTES`, and are held in memory.
+ * Reads the manifest, definitions and stacks into memory (up to `MAX_HEAD_BYTES`), then destroys the stream without
+ * reading the contents.
  *
- * @throws errors of area `snapshot`, and what the stream fails with
+ * @throws `snapshot.*`, or the stream's error
  */
 export async function readSwarmHead(stream: Readable): Promise<SwarmHead> {
   const collector = new HeadCollector();
@@ -40,7 +40,7 @@ export async function readSwarmHead(stream: Readable): Promise<SwarmHead> {
       try {
         collector.reader.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength));
       } catch (error) {
-        // What is wrong behind the head is for those who read it.
+        // Damage after the head is reported when that part is read.
         if (collector.head === undefined) throw error;
       }
       if (collector.head !== undefined) return collector.head;
@@ -52,27 +52,27 @@ export async function readSwarmHead(stream: Readable): Promise<SwarmHead> {
   }
 }
 
-/** Takes the tar of one content, in order. */
+/** Receives the tar of one content, in order. */
 export interface ContentSink {
-  /** Resolves when the bytes are taken (back-pressure). They are only lent until then. */
+  /** Resolves when the bytes are consumed (back-pressure). They are valid only until then. */
   write(chunk: Buffer): Promise<void> | void;
-  /** The tar is whole and all of it was judged. */
+  /** Called when the tar is complete and all its entries have been accepted. */
   end(summary: ContentSummary): Promise<void> | void;
-  /** The rest does not come: the archive is damaged, the content is hostile, or the walk was stopped. */
+  /** Called instead of `end` if the archive is damaged, the content is unsafe, or the walk was stopped. */
   abort?(error: Error): Promise<void>;
 }
 
 interface WalkHandlers {
   /** Before any content. */
   head?(head: SwarmHead): Promise<void> | void;
-  /** Where a content goes; undefined skips it, checked all the same. */
+  /** Returns the sink for a content, or undefined to skip it. A skipped content is still verified. */
   content(folder: string): Promise<ContentSink | undefined> | ContentSink | undefined;
-  /** After the whole archive was found sound. */
+  /** Called after the whole archive has been verified. */
   end?(summary: SwarmSummary): Promise<void> | void;
   limits?: EntryLimits;
 }
 
-/** What there is to do after a piece of the archive was read, in its order. */
+/** An action that is queued while a chunk of the archive is parsed. */
 type Step =
   | { kind: 'head'; head: SwarmHead }
   | { kind: 'begin'; folder: string }
@@ -81,10 +81,10 @@ type Step =
   | { kind: 'refuse'; error: Error };
 
 /**
- * Reads an archive to its end and hands the contents on. An entry is judged before its first byte is passed on, so
- * that nothing of a hostile one reaches a sink; of a content that is skipped nothing is judged.
+ * Reads an archive to its end and passes the contents to sinks. Each entry is checked before its first byte is passed
+ * on, so nothing of an unsafe entry reaches a sink. Unsafe entries in skipped contents are ignored.
  *
- * @throws errors of area `snapshot`, what the stream and what a sink fail with; the open sink is aborted then
+ * @throws `snapshot.*`, or the error of the stream or a sink; the open sink is then aborted
  */
 export async function walkSwarmArchive(stream: Readable, handlers: WalkHandlers): Promise<void> {
   const walk = new Walk(handlers);
@@ -104,9 +104,9 @@ class Walk {
   private steps: Step[] = [];
   private sink: ContentSink | undefined;
   private checker: EntryChecker | undefined;
-  /** Why the content in hand is not passed on any more; told only where somebody takes it. */
+  /** Why the current content is no longer passed on. Thrown only if the content has a sink. */
   private refusal: Error | undefined;
-  /** Bytes that are read and not yet known to belong to good entries, and where they begin in the tar. */
+  /** Bytes that have been read, but whose entries have not been accepted yet. They begin at `releasedBytes`. */
   private held: Buffer[] = [];
   private passed = 0;
 
@@ -164,7 +164,7 @@ class Walk {
     this.release(settled);
   }
 
-  /** Passes on what lies before a place in the tar. */
+  /** Passes on the bytes before an offset in the tar. */
   private release(settled: number): void {
     if (this.refusal !== undefined) return;
     while (this.passed < settled) {

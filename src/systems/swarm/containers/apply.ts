@@ -18,23 +18,23 @@ import type { Naming } from './references';
 import { replaceContainer, startContainer } from './replace';
 import { isRunning, replayContainer } from './replay';
 
-/** A change of something that one engine has for itself. */
+/** A change to an object that belongs to a single engine. */
 export interface NodeWork extends Omit<Work, 'manager' | 'payload'> {
   on: NodeEngine;
-  /** All of the restore, as they tell what got another name. */
+  /** All changes of the restore, to look up renamed objects. */
   changes: readonly PlannedChange[];
   /** Opened when the first container is replaced. */
   journal: () => Promise<ReplaceJournal>;
 }
 
-/** Seconds that a registry may take to give an image. */
+/** The time that a registry gets to deliver an image. */
 const PULL = 3600;
-/** Bytes and milliseconds of all progress messages of a pull. */
+/** The maximum total size (bytes) and duration (milliseconds) of a pull's progress messages. */
 const PULL_LIMITS = { size: 128 << 20, time: 6 * 3_600_000 };
-/** Milliseconds after which a container that can't start has mostly ended. */
+/** Most containers that can't start have exited after this time. */
 const LOOK = 500;
 
-/** Creates a network of one engine, in place of the existing one where the plan says so. */
+/** Creates a network on one engine, replacing the existing one if the plan says so. */
 export async function applyLocalNetwork(work: NodeWork): Promise<string> {
   const { change, definition, source, on, context } = work;
   const name = change.target ?? change.name;
@@ -46,7 +46,7 @@ export async function applyLocalNetwork(work: NodeWork): Promise<string> {
   const { body } = replayBody(definition, source.names, NO_IDS, { name, freeAddresses });
   await on.engine.json('/networks/create', {
     method: 'POST',
-    // Engines before 25 make a second one of the same name otherwise.
+    // Without this, engines before 25 create a second network with the same name.
     body: { ...body, CheckDuplicate: true },
     purpose: `create the network ${name}`,
     signal: context.signal,
@@ -54,7 +54,7 @@ export async function applyLocalNetwork(work: NodeWork): Promise<string> {
   return 'Created.';
 }
 
-/** Names on the target of what the backup's containers refer to. */
+/** Maps the names that the backup's containers refer to onto the target's names. */
 function namingOf({ changes, definition: { node } }: NodeWork): Naming {
   const targets = new Map(
     changes.flatMap(({ id, chosen, action, target }) =>
@@ -68,7 +68,7 @@ function namingOf({ changes, definition: { node } }: NodeWork): Naming {
   return { network: find('network'), volume: find('volume'), container: find('container') };
 }
 
-/** Creates a container as it was, and starts it if it was running; an existing one is replaced only by one that starts. */
+/** Recreates a container, and starts it if it was running. An existing one is replaced only if the new one starts. */
 export async function applyContainer(work: NodeWork): Promise<string> {
   const { change, definition, source, on, context } = work;
   const name = change.target ?? change.name;
@@ -83,7 +83,7 @@ export async function applyContainer(work: NodeWork): Promise<string> {
     try {
       await startContainer(engine, id, name);
     } catch (error) {
-      // The next run makes it again, instead of finding one that never ran.
+      // Delete the container, so that the next run recreates it instead of finding one that never ran.
       await remove(engine, `/containers/${id}`, { force: true, v: false });
       throw error;
     }
@@ -114,7 +114,7 @@ export async function applyContainer(work: NodeWork): Promise<string> {
   return starts ? `Replaced and started.${await endOf(engine, id, context)}` : 'Replaced.';
 }
 
-/** Creates it in all its networks. An image that the engine lacks is fetched from its registry. */
+/** Creates a container and connects it to all its networks. Pulls the image if the engine lacks it. */
 async function create(
   engine: DockerEngine,
   name: string,
@@ -151,14 +151,14 @@ async function create(
   return Id;
 }
 
-/** Lets an engine download an image. @throws `docker.*`, or the reason that the engine reports */
+/** Makes an engine pull an image. @throws `docker.*`, or the reason that the engine reports */
 export async function pull(
   engine: DockerEngine,
   image: string,
   { signal, progress }: Pick<RunContext, 'signal' | 'progress'>,
 ): Promise<void> {
   progress({ phase: `Fetching the image ${image}` });
-  // Without a tag, an engine fetches all of them.
+  // Without a tag, the engine pulls all tags.
   const isExact = /@|:[^/]+$/.test(image);
   const purpose = `fetch the image ${image}`;
   const { body } = await engine.stream('/images/create', {
@@ -174,7 +174,7 @@ export async function pull(
   if (problem !== undefined) throw new Error(`The image ${image} can't be fetched: ${problem}`);
 }
 
-/** Lets the engine make the folders that are missing, as accepted with the plan. */
+/** Lets the engine create missing bind folders, which the user accepted with the plan. */
 function allowMissingPaths(body: JsonObject): void {
   for (const mount of listAt(body, 'HostConfig', 'Mounts')) {
     if (!isObject(mount) || mount.Type !== 'bind') continue;
@@ -182,7 +182,7 @@ function allowMissingPaths(body: JsonObject): void {
   }
 }
 
-/** Says so where a container has ended right after its start. */
+/** Returns a note if the container exited right after its start. */
 async function endOf(engine: DockerEngine, id: string, { signal }: RunContext): Promise<string> {
   await sleep(LOOK, undefined, { signal });
   const request = { purpose: 'see whether a container runs', signal };
@@ -191,7 +191,7 @@ async function endOf(engine: DockerEngine, id: string, { signal }: RunContext): 
   return ` It ended with exit code ${Number(state.ExitCode)}: see its log.`;
 }
 
-/** The object that a change replaces. */
+/** Finds the object that a change replaces. */
 function existing({ change, definition, on, live }: NodeWork): Definition | undefined {
   const wanted = definitionId(definition.kind, change.target ?? change.name, on.node);
   return live.target.definitions.find(({ id }) => id === wanted);

@@ -17,11 +17,11 @@ import { notRehearsed } from './rehearsed';
 import { EngineStatusError, isStatus } from '../../shared/docker/engine/errors';
 import { bindMounts } from './facts';
 
-/** Seconds that an engine may take to write a small file. */
+/** The time that an engine gets to write a small file. */
 const WRITE = 60;
 const MOST_BYTES = 1_000_000;
 
-/** Compares the files that Compose projects mount with those on the machines where they would be written. */
+/** Compares the files that Compose projects mount with those on the target machines. */
 export async function findFiles(
   input: Pick<PlanInput, 'source' | 'target' | 'choices'>,
   { engines }: LiveTarget,
@@ -52,7 +52,7 @@ export async function findFiles(
   return found;
 }
 
-/** Writes a file to the path that the plan has shown. */
+/** Writes a file to the path shown in the plan. */
 export async function applyFile(
   { definition, on, context }: NodeWork,
   helpers: RunHelpers,
@@ -74,12 +74,12 @@ export async function applyFile(
   return `Written to ${path} on ${on.node}.`;
 }
 
-/** Whether a change is of such a file. */
+/** Whether a change is for a file that a Compose project mounts. */
 export function isFileChange({ id, kind }: PlannedChange): boolean {
   return (kind === 'config' || kind === 'secret') && id.split('/').length > 2;
 }
 
-/** Whether an engine refused to mount a path because it does not exist, or found no file there. */
+/** Whether an engine failed to mount or read a path because it does not exist. */
 function isMissingPath(error: unknown): boolean {
   return (
     isStatus(error, 404) ||
@@ -87,7 +87,7 @@ function isMissingPath(error: unknown): boolean {
   );
 }
 
-/** Looks whether the folders and files exist that containers to be made mount from their machines. */
+/** Checks whether the bind mount sources of the planned containers exist on their machines. */
 export async function findPaths(
   changes: readonly PlannedChange[],
   input: Pick<PlanInput, 'source' | 'target' | 'choices'>,
@@ -104,7 +104,7 @@ export async function findPaths(
     if (on === undefined || key === undefined || found.has(key)) continue;
     const helper = await helpers.on(on.engine);
     try {
-      // An engine refuses a mount of what does not exist, and nothing is started.
+      // The engine refuses to mount a missing path. The container is never started.
       await helper.remove(await helper.create({ folder: source }, signal));
       found.set(key, 'found');
     } catch (error) {

@@ -24,14 +24,14 @@ import { isRunning, publishedPorts } from './replay';
 const REPLACED =
   'The existing container is stopped, and removed once the new one has been started.';
 
-/** Names under which what a container needs is on the target. */
+/** Maps the names of a container's dependencies to their names on the target. */
 export function namingFor({ node }: Definition, planning: Pick<Planning, 'available'>): Naming {
   const find = (kind: 'network' | 'volume' | 'container') => (name: string) =>
     planning.available(kind, name, node) ?? planning.available(kind, name) ?? name;
   return { network: find('network'), volume: find('volume'), container: find('container') };
 }
 
-/** What a container gets, once its networks, its volumes and the containers it builds on have been decided. */
+/** Decides how to restore a container. Its networks, volumes and required containers must be decided first. */
 export function decideContainer(definition: Definition, planning: Planning): Decision {
   const { name, value } = definition;
   const node = planning.nodeFor(definition.node ?? '');
@@ -107,7 +107,7 @@ function missingImage({ value }: Definition, { facts }: Planning): Hindrance[] {
   return [{ code: CODES.imageMissing, reason }];
 }
 
-/** Ports that another running container, or a service, has on the same machine. */
+/** Finds ports that are already published on the same machine. */
 function takenPorts(
   { value }: Definition,
   target: string,
@@ -126,14 +126,14 @@ function takenPorts(
   return found.length === 0 ? [] : [{ code: CODES.portTaken, reason: found.join(' ') }];
 }
 
-/** Folders and files of the machine that it mounts, and that are not there. */
+/** Finds bind mount sources that are missing on the machine. */
 function missingPaths(definition: Definition, node: TargetNode, planning: Planning): Hindrance[] {
   const paths = bindMounts([definition])
     .map(({ source }) => source)
     .filter(
       (path) =>
         planning.facts.paths?.get(pathOn(node.name, path)) === 'missing' &&
-        // Written before the container is created.
+        // Restored files are written before the container is created.
         planning.available('config', fileName(path), definition.node) === undefined &&
         planning.available('secret', fileName(path), definition.node) === undefined,
     );
@@ -142,7 +142,7 @@ function missingPaths(definition: Definition, node: TargetNode, planning: Planni
   return [{ code: CODES.pathMissing, acceptable: true, reason }];
 }
 
-/** Whether a container, network or volume belongs to a Compose project, and to no stack of the swarm. */
+/** Whether a container, network or volume belongs to a Compose project instead of a swarm stack. */
 export function isOfProject({ value }: Pick<Definition, 'value'>): boolean {
   const own = objectAt(value, 'Labels');
   return (labelsOf(value)[PROJECT_LABEL] ?? own[PROJECT_LABEL]) !== undefined;

@@ -4,12 +4,15 @@ import type { Definition } from '../archive/layout';
 import { cannot, CODES, withoutNode, type Decision, type Planning } from '../restore/model';
 import { isPlainPath } from './mountedFiles';
 
-/** Key of a path on a node's machine, for what is known of it. */
+/** Returns the key of a path on a node, for the plan's facts. */
 export function pathOn(node: string, path: string): string {
   return `${node}:${path}`;
 }
 
-/** What a file gets that a Compose project mounts: it is written only where it is missing, or chosen to be replaced. */
+/**
+ * Decides how to restore a file that a Compose project mounts. It is written only if it is missing or chosen to be
+ * replaced.
+ */
 export function decideFile(definition: Definition, planning: Planning): Decision {
   const { id, kind, name, value } = definition;
   const path = `/${name}`;

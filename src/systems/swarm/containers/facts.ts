@@ -5,10 +5,10 @@ import { composeService, labelsOf } from './order';
 import { networksOf } from './references';
 import { isRunning } from './replay';
 
-/** What a container is, in a few words. */
+/** A short description of a container. */
 export interface ContainerFacts {
   image: string;
-  /** Whether it ran when the backup was made: a restore starts it only then. */
+  /** Whether it was running at the time of the backup. Only then does a restore start it. */
   running: boolean;
   /** The service of its Compose project. */
   service?: string;
@@ -41,7 +41,7 @@ export function containerFacts(value: unknown): ContainerFacts {
   };
 }
 
-/** `running`, `exited with 1`, `unhealthy`: as the tree says it, and whether that is good. */
+/** Returns a container's state for the tree (`running`, `exited with 1`, `unhealthy`), and its severity. */
 export function containerState(value: unknown): {
   words: string;
   state: 'good' | 'warning' | 'bad';
@@ -68,7 +68,7 @@ export interface BindMount {
   readOnly: boolean;
 }
 
-/** What the containers among definitions mount from their machines, and no other definition contains. */
+/** Lists the bind mounts whose sources are not backed up as a config or secret. */
 export function otherMounts(definitions: readonly Definition[]): BindMount[] {
   const files = new Set(
     definitions.flatMap(({ kind, name, node }) =>
@@ -78,7 +78,7 @@ export function otherMounts(definitions: readonly Definition[]): BindMount[] {
   return bindMounts(definitions).filter(({ node, source }) => !files.has(node + source));
 }
 
-/** What the containers among definitions mount from their machines, besides volumes. */
+/** Lists the bind mounts of all containers among the definitions. */
 export function bindMounts(definitions: readonly Definition[]): BindMount[] {
   const containers = definitions.filter(({ kind }) => kind === 'container');
   return containers.flatMap(({ name, node = '', value }) =>
@@ -94,7 +94,7 @@ export function bindMounts(definitions: readonly Definition[]): BindMount[] {
   );
 }
 
-/** Says of each folder and file outside of volumes that it is in no backup. */
+/** Returns a note for each bind mount source, saying that it is not in the backup. */
 export function bindNotes(mounts: readonly BindMount[]): string[] {
   const users = new Map<string, string[]>();
   for (const { source, container } of mounts) {
@@ -107,7 +107,7 @@ export function bindNotes(mounts: readonly BindMount[]): string[] {
   );
 }
 
-/** Labels for people: without those that Compose gives for itself. */
+/** Returns a container's labels without Compose's internal ones. */
 export function ownLabels(value: unknown): Record<string, string> {
   return Object.fromEntries(
     Object.entries(labelsOf(value)).filter(([key]) => !key.startsWith('com.docker.compose.')),

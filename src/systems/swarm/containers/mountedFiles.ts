@@ -9,17 +9,17 @@ import { isTransient, labelsOf, nameOf } from './order';
 
 type Value = Record<string, unknown>;
 
-/** Bytes of a config that is kept; a swarm takes no larger one either. */
+/** The largest config that is backed up. A swarm accepts no larger one either. */
 const MOST_BYTES = 1_000_000;
 const FOLDER_LABEL = 'com.docker.compose.project.working_dir';
 /** Where Compose mounts secrets. */
 const SECRETS = '/run/secrets/';
-/** Files whose names say that they are secrets, wherever they are mounted. */
+/** File names that suggest a secret, wherever the file is mounted. */
 const SECRET_NAME = /secret|passw|token|credential|private|\.(env|key|pem|p12|pfx)$/i;
 
 /**
- * A file of an engine's machine that a Compose project mounts, in the form of a swarm's config or secret. The value of a
- * secret is not in it.
+ * A file on an engine's machine that a Compose project mounts, in the form of a swarm config or secret. A secret's
+ * value is not included.
  */
 export interface MountedFile extends Value {
   Spec: { Name: string; Labels: Record<string, string>; Data?: string };
@@ -28,12 +28,12 @@ export interface MountedFile extends Value {
   Containers: string[];
 }
 
-/** The name of such a file's definition: its path without the slash at its beginning. */
+/** Returns the name of a mounted file's definition: its path without the leading slash. */
 export function fileName(path: string): string {
   return path.slice(1);
 }
 
-/** Whether a path means what it looks like: one that leads up or holds control characters does not. */
+/** Whether a path is normalized and has no control characters, so that it means what it appears to. */
 export function isPlainPath(path: string): boolean {
   return posix.normalize(path) === path && !/[\p{Cc}\p{Bidi_Control}]/u.test(path);
 }
@@ -44,8 +44,8 @@ export function isMountedFile({ kind, node }: Pick<Definition, 'kind' | 'node'>)
 }
 
 /**
- * Reads the single files that Compose projects mount read-only from their own folders: their configs. Of secrets, only
- * mode and owner are kept.
+ * Reads the single files that Compose projects mount read-only from their own folders, as configs. For secrets, only
+ * the mode and owner are kept.
  */
 export async function readMountedFiles(
   { engine }: NodeEngine,
@@ -76,7 +76,7 @@ export async function readMountedFiles(
       const id = textAt(container, 'Id') ?? '';
       const request = { query: { path: target }, purpose: `read ${path}`, signal };
       const reply = await unlessNotFound(engine.stream(`/containers/${id}/archive`, request));
-      // It may have been removed on the machine, or the container may be gone.
+      // The file or the container may have been deleted.
       const file = reply && (await onlyFile(reply.body, isSecret ? 0 : MOST_BYTES));
       if (file === undefined) continue;
       const project = stackIn(labels) ?? '';
@@ -96,10 +96,10 @@ export async function readMountedFiles(
 
 /** A file with the value of a secret that a container mounts. */
 export interface SecretFile {
-  /** Id of its definition: `secret/node1/srv/shop/key.txt`. */
+  /** The ID of its definition: `secret/node1/srv/shop/key.txt`. */
   id: string;
   node: string;
-  /** On the machine. */
+  /** The path on the machine. */
   path: string;
   mode: number;
   uid: number;
@@ -107,7 +107,7 @@ export interface SecretFile {
   containers: string[];
 }
 
-/** The files that hold values of secrets, for whoever reads those. */
+/** Lists the mounted files that contain secret values. */
 export function secretFiles(definitions: readonly Definition[]): SecretFile[] {
   return definitions.flatMap((one) => {
     if (one.kind !== 'secret' || one.node === undefined) return [];
@@ -118,7 +118,7 @@ export function secretFiles(definitions: readonly Definition[]): SecretFile[] {
   });
 }
 
-/** Names the configuration files of Compose projects whose content is in a backup; undefined where there is none. */
+/** Lists the Compose configuration files whose content is in a backup. Returns undefined if there are none. */
 export function projectFilesText(
   definitions: readonly Pick<Definition, 'kind' | 'name' | 'node'>[],
 ): string | undefined {

@@ -5,18 +5,17 @@ import { containersOf, type ContainerNames } from './references';
 const SERVICE_LABEL = 'com.docker.compose.service';
 const DEPENDS_LABEL = 'com.docker.compose.depends_on';
 
-/** Labels of a container. */
 export function labelsOf(value: unknown): Readonly<Record<string, string>> {
   return objectAt(value, 'Config', 'Labels') as Record<string, string>;
 }
 
-/** The service of a Compose project that a container is of. */
+/** Returns the Compose service that a container belongs to. */
 export function composeService(value: unknown): string | undefined {
   const labels = labelsOf(value);
   return labels[PROJECT_LABEL] === undefined ? undefined : labels[SERVICE_LABEL];
 }
 
-/** Definitions with each container after those that it needs; all else stays where it stands. */
+/** Sorts containers after their dependencies. Other definitions keep their order and come first. */
 export function inOrderOfNeed(
   definitions: readonly Definition[],
   names: ContainerNames = new Map(),
@@ -32,7 +31,7 @@ export function inOrderOfNeed(
   return [...definitions.filter(({ kind }) => kind !== 'container'), ...placed];
 }
 
-/** Containers on the same node that a container can't be made or started without. */
+/** Lists the containers on the same node that a container needs in order to be created or started. */
 export function neededBy(
   container: Definition,
   containers: readonly Definition[],
@@ -54,12 +53,12 @@ export function neededBy(
   });
 }
 
-/** A container that its engine removes as soon as it stops: whoever started it starts it again. */
+/** Whether the engine deletes the container when it stops (`--rm`). Whatever started it will start it again. */
 export function isTransient(value: unknown): boolean {
   return objectAt(value, 'HostConfig').AutoRemove === true;
 }
 
-/** `/web` as people write it. */
+/** Returns a container's name without the leading slash. */
 export function nameOf(value: unknown): string {
   return (textAt(value, 'Name') ?? '').replace(/^\//, '');
 }

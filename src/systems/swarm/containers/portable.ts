@@ -17,14 +17,17 @@ const SETTINGS = [
   ...['Hostname', 'Domainname', 'User', 'Env', 'Cmd', 'Entrypoint', 'WorkingDir', 'Healthcheck'],
   ...['Labels', 'StopSignal', 'StopTimeout', 'Tty', 'OpenStdin', 'StdinOnce', 'Shell'],
 ];
-/** Fields of `HostConfig` that say once more what stands in `Mounts`, or only where the container was made. */
+/** Fields of `HostConfig` that repeat `Mounts`, or only describe where the container was created. */
 const REPEATED = ['Binds', 'Mounts', 'ContainerIDFile', 'ConsoleSize', 'VolumesFrom'];
-/** Where absent and zero differ. */
+/** Fields for which zero differs from absent. */
 const KEPT_ZERO = new Set(['MemorySwappiness', 'StopTimeout']);
-/** Maps of the user's own keys and values. */
+/** Maps with user-defined keys and values. */
 const FREE = new Set(['Labels', 'DriverOpts', 'Sysctls', 'Tmpfs', 'Annotations', 'StorageOpt']);
 
-/** A container in a form in which two of them can be compared: as it was asked for, without what an engine fills in. */
+/**
+ * Returns a container's requested settings, without those that the engine fills in, so that two containers can be
+ * compared.
+ */
 export function containerBody(
   container: JsonObject,
   names: ContainerNames,
@@ -33,7 +36,7 @@ export function containerBody(
   const value = withNames(container, names, naming);
   const config = objectAt(value, 'Config');
   const host = objectAt(value, 'HostConfig');
-  // Two names for one thing; which one an engine says depends on its version.
+  // These mean the same. Which one an engine reports depends on its version.
   if (host.NetworkMode === 'default') host.NetworkMode = 'bridge';
   const id = (textAt(container, 'Id') ?? '').slice(0, 12);
   const networks = Object.entries(objectAt(value, 'NetworkSettings', 'Networks'));
@@ -60,24 +63,24 @@ function mountBody(mount: Json): JsonObject {
   const isVolume = textAt(mount, 'Type') === 'volume';
   return {
     Type: textAt(mount, 'Type') ?? 'bind',
-    // A volume's folder is the engine's own affair.
+    // A volume's folder depends on the engine, so use its name.
     Source: textAt(mount, isVolume ? 'Name' : 'Source') ?? '',
     Target: textAt(mount, 'Destination') ?? '',
     ReadOnly: isObject(mount) && mount.RW === false,
   };
 }
 
-/** What was asked for of a container's place in a network: aliases, static addresses, links. */
+/** Returns the requested settings of a network endpoint: aliases, static addresses and links. */
 export function endpointBody(endpoint: Json, shortId: string): JsonObject {
   const body = isObject(endpoint)
     ? picked(endpoint, 'IPAMConfig', 'Links', 'Aliases', 'DriverOpts', 'GwPriority')
     : {};
-  // Engines before 25 add the id by themselves.
+  // Engines before 25 add the ID as an alias.
   body.Aliases = [...new Set(listAt(body, 'Aliases'))].filter((alias) => alias !== shortId);
   return said(body) as JsonObject;
 }
 
-/** Without what is empty, unsaid or nought. */
+/** Removes empty, null and zero values. */
 function said(value: Json): Json {
   if (!isObject(value)) return value;
   const kept: JsonObject = {};

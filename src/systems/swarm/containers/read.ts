@@ -8,18 +8,17 @@ import { objectAt, picked, without, type JsonObject } from '../archive/jsonValue
 
 type Value = Record<string, unknown>;
 
-/** Begin labels of containers that something else creates again: tasks of a swarm, and the parts of UCP and MKE. */
+/** Label prefixes of containers that an orchestrator recreates: swarm tasks, and components of UCP and MKE. */
 const OTHERS = ['com.docker.swarm.', 'com.docker.ucp.'];
-/** Containers described at a time. */
 const AT_ONCE = 8;
 
-/** Whether a container is a person's own: no task of a service, no part of a product, none that this program made. */
+/** Whether a container is the user's own: not a swarm task, a UCP component or a helper of this program. */
 export function isPlain(labels: Readonly<Record<string, string>> | null | undefined): boolean {
   const isOthers = (key: string) => OTHERS.some((start) => key.startsWith(start));
   return !isHelper(labels) && !Object.keys(labels ?? {}).some(isOthers);
 }
 
-/** The containers of an engine that belong to no service, each as the engine describes it. */
+/** Inspects the containers of an engine that belong to no service. */
 export async function readContainers(
   { engine }: NodeEngine,
   signal: AbortSignal,
@@ -40,7 +39,7 @@ export async function readContainers(
   return found;
 }
 
-/** Networks that only one engine has: its bridges, macvlans and the like. */
+/** Lists the networks of a single engine, such as bridges and macvlans. */
 export async function readLocalNetworks(
   { engine }: NodeEngine,
   signal: AbortSignal,
@@ -50,13 +49,13 @@ export async function readLocalNetworks(
   return (await engine.json('/networks', request, listSchema)) ?? [];
 }
 
-/** What changes with each start, and means nothing on another engine. */
+/** Fields that change with each start, and mean nothing on another engine. */
 const VOLATILE = [
   ...['ExecIDs', 'RestartCount', 'GraphDriver', 'Storage', 'ImageManifestDescriptor'],
   ...['ResolvConfPath', 'HostnamePath', 'HostsPath', 'LogPath', 'SizeRw', 'SizeRootFs'],
 ];
 
-/** A container without what only its present run has; whether it runs stays. */
+/** Removes a container's runtime state, except whether it is running. */
 function withoutState(value: Value): Value {
   const whole = value as JsonObject;
   const state = objectAt(whole, 'State');

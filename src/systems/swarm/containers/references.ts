@@ -9,21 +9,20 @@ import {
   type JsonObject,
 } from '../archive/jsonValues';
 
-/** What a container may refer to, by the name that it has where it is wanted. */
+/** Maps the names that a container refers to onto their names on the target. */
 export interface Naming {
   network(name: string): string;
   volume(name: string): string;
   container(name: string): string;
 }
 
-/** Every name stays what it is. */
 const SAME: Naming = {
   network: (name) => name,
   volume: (name) => name,
   container: (name) => name,
 };
 
-/** Names of containers by their ids: `container:ID` stands where one shares the network of another. */
+/** Container names by ID. A container that shares another's network refers to it as `container:ID`. */
 export type ContainerNames = ReadonlyMap<string, string>;
 
 /** Fields of `HostConfig` that may name a container whose namespace is shared. */
@@ -31,13 +30,13 @@ const SHARED = ['NetworkMode', 'PidMode', 'IpcMode'] as const;
 /** Networks that every engine has. */
 const BUILT_IN = new Set(['default', 'bridge', 'host', 'none', 'nat']);
 
-/** Name of a container's main network; undefined where it is one that every engine has, or another container's. */
+/** Returns the name of a container's main network. Undefined for a built-in network or another container's. */
 export function mainNetwork(value: unknown): string | undefined {
   const mode = textAt(value, 'HostConfig', 'NetworkMode') ?? 'default';
   return BUILT_IN.has(mode) || mode.startsWith('container:') ? undefined : mode;
 }
 
-/** Names of the networks a container is in, but for those that every engine has. */
+/** Lists a container's networks, except built-in ones. */
 export function networksOf(value: unknown): string[] {
   const names = Object.keys(objectAt(value, 'NetworkSettings', 'Networks'));
   const main = mainNetwork(value);
@@ -45,7 +44,7 @@ export function networksOf(value: unknown): string[] {
   return [...new Set(all)].filter((name) => !BUILT_IN.has(name));
 }
 
-/** Names of the volumes a container mounts, those without a name of their own included. */
+/** Lists the volumes that a container mounts, including unnamed ones. */
 export function volumesOf(value: unknown): string[] {
   return listAt(value, 'Mounts').flatMap((mount) => {
     const name = textAt(mount, 'Name');
@@ -53,7 +52,7 @@ export function volumesOf(value: unknown): string[] {
   });
 }
 
-/** Names of the containers that have to be there before it, and that Compose starts before it. */
+/** Lists the containers that a container refers to. They must exist first, and Compose starts them first. */
 export function containersOf(value: unknown, names: ContainerNames): string[] {
   const host = objectAt(value, 'HostConfig');
   const nameOf = (reference: string) => names.get(reference) ?? reference;
@@ -66,15 +65,17 @@ export function containersOf(value: unknown, names: ContainerNames): string[] {
   return found;
 }
 
-/** `/db:/web/alias`, as an engine has a link, in the form in which it takes one: `db:alias`. */
+/**
+ * Converts a link from the form that the engine reports (`/db:/web/alias`) to the form that it accepts (`db:alias`).
+ */
 function plainLink(link: string): string {
   const [from = '', to = ''] = link.split(':');
   return `${from.replace(/^\//, '')}:${to.slice(to.lastIndexOf('/') + 1)}`;
 }
 
 /**
- * A container in which names stand for ids, under the names of where it is wanted. Volumes without a name of their own
- * are mounted by the name that the engine gave them, as the container would get new, empty ones otherwise.
+ * Copies a container, replacing IDs with the names on the target. Unnamed volumes are mounted by the name that the
+ * engine gave them, because the container would otherwise get new, empty ones.
  */
 export function withNames(
   container: JsonObject,
@@ -145,7 +146,7 @@ function nameVolumes(value: JsonObject, host: JsonObject, naming: Naming): void 
   if (mounts.length + nameless.length > 0) host.Mounts = [...mounts, ...nameless];
 }
 
-/** A host name that the engine chose: the beginning of the id, or that of the machine. */
+/** Removes a host name that the engine chose: the start of the ID, or the machine's name. */
 function dropGivenHostname(value: JsonObject, host: JsonObject): void {
   const config = objectAt(value, 'Config');
   const mode = textAt(host, 'NetworkMode') ?? '';

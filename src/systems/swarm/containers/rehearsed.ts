@@ -3,12 +3,12 @@ import type { Definition } from '../archive/layout';
 import { answered, cannot, CODES, type Decision } from '../restore/model';
 
 /**
- * Answer with which a restore makes no containers, none of their networks, and none of the files that they mount. A
- * rehearsal gives it: its containers could reach what the real ones work with, and its files are those of this machine.
+ * The answer that makes a restore skip containers, their networks and their mounted files. Rehearsals set it, because
+ * their containers could reach what the real ones use, and the files would be written on this machine.
  */
 export const WITHOUT_CONTAINERS = 'withoutContainers';
 
-/** Why an object of one engine is not made in a rehearsal; undefined where it is. */
+/** Returns the decision for an object that a rehearsal skips, or undefined if it is not skipped. */
 export function notRehearsed(
   { kind, node }: Definition,
   choices: RestoreChoices,

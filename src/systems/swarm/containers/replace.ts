@@ -16,14 +16,14 @@ import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { objectAt, type JsonObject } from '../archive/jsonValues';
 import { nameOf } from './order';
 
-/** Milliseconds for what must be done also after a cancel: a container may take long to stop. */
+/** The time limit for steps that must run even after a cancel. A container can take long to stop. */
 const MUST = 120_000;
-/** Seconds that a container has to stop by itself, when it does not say. */
+/** The time that a container gets to stop, unless it sets its own. */
 const STOP = 10;
 
 const after = (name: string) => `${name}-before-restore`;
 
-/** @param seconds that the request may take longer than others */
+/** @param extraSeconds added to the usual time limit */
 async function post(
   engine: DockerEngine,
   path: string,
@@ -37,7 +37,7 @@ async function post(
   body.destroy();
 }
 
-/** Starts a container; one that runs already is as good. */
+/** Starts a container. It is no error if it is already running. */
 export async function startContainer(engine: DockerEngine, id: string, name: string) {
   await post(engine, `/containers/${id}/start`, `start the container ${name}`);
 }
@@ -50,11 +50,11 @@ async function inspect(engine: DockerEngine, id: string): Promise<JsonObject | u
 }
 
 /**
- * Puts a new container in the place of an existing one. The new one has been made under another name, so that nothing is
- * stopped for one that can't be made. What fails puts the existing one back.
+ * Replaces an existing container with a new one. The new one was created under a temporary name, so nothing is stopped
+ * if it can't be created. On failure, the existing one is put back.
  *
- * @param entry in the journal already
- * @param start whether the new one is started
+ * @param entry already in the journal
+ * @param start whether to start the new container
  */
 export async function replaceContainer(
   engine: DockerEngine,
@@ -86,7 +86,7 @@ async function stop(engine: DockerEngine, id: string, name: string): Promise<voi
   await post(engine, `/containers/${id}/stop`, `stop the container ${name}`, {}, seconds);
 }
 
-/** Brings an existing container back, and removes the one that was to take its place. @returns false when it is gone */
+/** Puts the existing container back, and deletes its replacement. @returns false if the existing one is gone */
 async function putBack(
   engine: DockerEngine,
   { id, name, running, made }: ReplacedEntry,
@@ -95,14 +95,14 @@ async function putBack(
   const old = await inspect(engine, id);
   if (old === undefined) return false;
   if (nameOf(old) !== name) {
-    // Somebody may have made another one meanwhile: the engine refuses the name then, and both stay.
+    // If another container has taken the name meanwhile, the engine refuses and both are kept.
     await post(engine, `/containers/${id}/rename`, `name ${name} again`, { name });
   }
   if (running && objectAt(old, 'State').Running !== true) await startContainer(engine, id, name);
   return true;
 }
 
-/** Containers that restores which were cut off have left stopped, or under another name. */
+/** Lists the containers that interrupted restores left stopped or renamed. */
 export async function interruptedReplacements({ journals }: ClusterEngines): Promise<string[]> {
   const left = (await readReplacements(replaceFolder(journals))).filter(({ alive }) => !alive);
   return left.map(({ since, replaced }) =>
@@ -112,7 +112,7 @@ export async function interruptedReplacements({ journals }: ClusterEngines): Pro
   );
 }
 
-/** Puts them back, or removes those whose successors work. What can't be done now is left to the next time. */
+/** Puts those containers back, or deletes them if their replacements work. What fails is retried on the next run. */
 export async function resumeReplacements(
   connections: ClusterEngines,
   { signal, log }: Pick<RunContext, 'signal'> & { log: Log },
@@ -147,15 +147,15 @@ export async function resumeReplacements(
 }
 
 const entrySchema = z.object({
-  /** Id of the existing container. */
+  /** The ID of the existing container. */
   id: z.string(),
   name: z.string(),
   /** Host name of the node. */
   node: z.string(),
   running: z.boolean(),
-  /** The new one: the name under which it is made, then its id. */
+  /** The new container: its temporary name at first, then its ID. */
   made: z.string(),
-  /** The new one works, and the old one is only still to be removed. */
+  /** The new container works, and only the old one remains to be deleted. */
   done: z.boolean(),
 });
 /** A container that a restore is about to replace. */
@@ -164,7 +164,7 @@ export type ReplacedEntry = z.infer<typeof entrySchema>;
 const journalSchema = z.object({ ...journalFields, replaced: z.array(entrySchema) });
 export type LeftReplacement = LeftRun<z.infer<typeof journalSchema>>;
 
-/** The containers that a restore is about to replace: what is cut off is put back by the next run. */
+/** Records the containers that a restore is replacing, so that the next run can put them back after a crash. */
 export class ReplaceJournal extends RunJournal<ReplacedEntry> {
   private constructor(folder: string) {
     super(folder);
@@ -180,12 +180,12 @@ export class ReplaceJournal extends RunJournal<ReplacedEntry> {
   }
 }
 
-/** Folder of these journals, next to that of a cluster's other ones. */
+/** Returns the folder of these journals, next to the cluster's other journals. */
 export function replaceFolder(journals: string): string {
   return `${journals}-containers`;
 }
 
-/** The journals there are, oldest first. */
+/** Reads the journals, oldest first. */
 function readReplacements(folder: string): Promise<LeftReplacement[]> {
   return readRuns(folder, journalSchema);
 }

@@ -6,13 +6,13 @@ export interface ContainerReplay {
   /** Body of `POST /containers/create`. */
   body: JsonObject;
   /**
-   * Bodies of `POST /networks/NAME/connect`, by the network's name, without the container: engines before API 1.44 take
-   * one network at the creation.
+   * Bodies for `POST /networks/NAME/connect` by network name, without the container's ID. Engines before API 1.44
+   * accept only one network at creation.
    */
   further: ReadonlyMap<string, JsonObject>;
 }
 
-/** What creates a container again as it was. */
+/** Builds the requests that recreate a container. */
 export function replayContainer(
   container: JsonObject,
   names: ContainerNames,
@@ -33,7 +33,7 @@ export function replayContainer(
   return {
     body: {
       ...config,
-      // Left out, the image's would be taken, also where the container was made without one.
+      // If omitted, the image's entrypoint is used, even if the container was created without one.
       Entrypoint: config.Entrypoint ?? [],
       HostConfig: host,
       NetworkingConfig: { EndpointsConfig: Object.fromEntries(first) },
@@ -44,12 +44,12 @@ export function replayContainer(
   };
 }
 
-/** The network of containers that name none. */
+/** Whether it is the network of containers that specify none. */
 function isUsual(name: string): boolean {
   return name === 'bridge' || name === 'nat';
 }
 
-/** Ports of the engine's machine that a container publishes, as `8080/tcp`; those the engine chooses are left out. */
+/** Lists the host ports that a container publishes, as `8080/tcp`. Ports that the engine chooses are left out. */
 export function publishedPorts(value: unknown): string[] {
   const bindings = objectAt(value, 'HostConfig', 'PortBindings');
   return Object.entries(bindings).flatMap(([port, places]) =>
@@ -60,7 +60,6 @@ export function publishedPorts(value: unknown): string[] {
   );
 }
 
-/** Whether the engine had it running. */
 export function isRunning(value: unknown): boolean {
   return objectAt(value, 'State').Running === true;
 }

@@ -6,7 +6,7 @@ import { fileName } from './mountedFiles';
 import { isTransient, neededBy } from './order';
 import { networksOf, volumesOf } from './references';
 
-/** Volumes, networks, mounted files and other containers that a container can't do without. */
+/** Lists the volumes, networks, mounted files and other containers that a container needs. */
 export function containerNeeds(container: Definition, all: readonly Definition[]): Definition[] {
   const names = nameMapOf(all).container ?? new Map<string, string>();
   const networks = networksOf(container.value);
@@ -27,8 +27,9 @@ export function containerNeeds(container: Definition, all: readonly Definition[]
 }
 
 /**
- * What a backup of a whole cluster takes: all but containers that go when they stop, and networks of engines that have no
- * other containers. Nobody uses those, and with them, versions before those with containers could not open the backup.
+ * Selects the definitions for a backup of the whole cluster. Leaves out `--rm` containers, and the networks of engines
+ * with no other containers. Those networks are unused, and would stop versions without container support from opening
+ * the backup.
  */
 export function lasting(all: readonly Definition[]): {
   definitions: Definition[];

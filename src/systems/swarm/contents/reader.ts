@@ -23,26 +23,26 @@ import {
 import { nameMapOf, portable, portableText, readableText } from '../archive/portable';
 import { textAt, toJson } from '../archive/jsonValues';
 
-/** `NAME=value` in a definition's JSON, where the name speaks of a secret. */
+/** Matches `NAME=value` in a definition's JSON if the name suggests a secret. */
 const SECRET = /"([^"=\s]*(?:pass|secret|token|key|credential)[^"=\s]*)=(?:[^"\\]|\\.)+"/gi;
 
 /**
- * Reads a swarm's backup so that one can look inside: its definitions in words that mean the same on every cluster, and
- * the files of its volumes, which stay where they are.
+ * Indexes a swarm backup for browsing: its definitions in portable form, and the files of its volumes, which are not
+ * extracted.
  */
 export class SwarmContentsReader implements ContentsReader {
   private readonly notes: Notes;
   private readonly checker: SwarmChecker;
   private readonly definitions: Definition[] = [];
-  /** Of each volume: where its pieces lie in the archive; -1 for one of zeros that is not there. */
+  /** The archive offsets of each volume's pieces. -1 marks an all-zero piece that is not stored. */
   private readonly pieces = new Map<string, number[]>();
-  /** The content in hand: a volume with its files, or a dump, which is a file itself. */
+  /** The current content: a volume with its files, or a dump, which is a single file. */
   private open:
     { name: string; files: FileNotes | undefined; pieces: number[]; bytes: number } | undefined;
   private chunk: Buffer = Buffer.alloc(0);
   private bytes = 0;
 
-  /** @param plain the backup's bytes once more */
+  /** @param plain gives access to the backup's bytes later */
   constructor(
     scratch: Scratch,
     private readonly plain: PlainBytes,
@@ -102,7 +102,7 @@ export class SwarmContentsReader implements ContentsReader {
     const { volumes = [], dumps = [] } = this.checker.manifest ?? {};
     const id = [...volumes, ...dumps].find((content) => content.folder === folder)?.id;
     this.open = undefined;
-    // The swarm's own state is encrypted, and holds nothing to be read.
+    // The Raft state is encrypted, and has nothing to browse.
     if (id === undefined) return;
     const name = pathName(Buffer.from(id));
     const pieces: number[] = [];
@@ -132,7 +132,7 @@ export class SwarmContentsReader implements ContentsReader {
     const { open, chunk } = this;
     if (open === undefined) return;
     if (open.bytes % PIECE_BYTES === 0) {
-      // Zeros that stand for a hole are no part of what came.
+      // The zeros of a hole do not come from the input chunk.
       const isThere = slice.buffer === chunk.buffer;
       open.pieces.push(isThere ? this.bytes + slice.byteOffset - chunk.byteOffset : -1);
     }
@@ -140,7 +140,7 @@ export class SwarmContentsReader implements ContentsReader {
     open.bytes += slice.length;
   }
 
-  /** Bytes of a volume's tar, which stands in pieces; those that are not there are zeros. */
+  /** Maps a range of a volume's tar to ranges in the archive. Pieces that are not stored are filled with zeros. */
   private stretches(path: string, from: number, into: Buffer): Stretch[] {
     const [, pieces = []] =
       [...this.pieces].find(([name]) => path === name || path.startsWith(`${name}/`)) ?? [];
@@ -157,7 +157,9 @@ export class SwarmContentsReader implements ContentsReader {
   }
 }
 
-/** What a backup would contain if the cluster had it: it may be one of some objects, or lack the content of volumes. */
+/**
+ * Returns a test for whether a path is in the backup's scope. A backup can be limited to some objects, or lack volumes.
+ */
 function coverOf(
   { only, parts, volumes, left }: SwarmManifest,
   summary: SwarmSummary | undefined,
@@ -181,18 +183,18 @@ function coverOf(
   };
 }
 
-/** The description of a secret, with its value. */
+/** Adds a secret's value to its description. */
 function withValue(described: string, value: string): string {
   return toJson({ ...(JSON.parse(described) as object), Value: value });
 }
 
-/** A value as text, or in base64 if it is none. */
+/** Returns a value as text, or as base64 if it is binary. */
 function readable(value: Buffer): string {
   const base64 = value.toString('base64');
   return readableText(base64) ?? base64;
 }
 
-/** Of a config its text is what one wants to read. */
+/** Returns a config's data as text, which is more useful to read than its definition. */
 function configData({ kind, value }: Definition): string | undefined {
   const data = kind === 'config' ? textAt(value, 'Spec', 'Data') : undefined;
   return data === undefined ? undefined : readableText(data);

@@ -90,7 +90,7 @@ class Application {
     return this.results.all();
   }
 
-  /** What stopped it all: told with each change that was not reached, or thrown where nothing was done. */
+  /** Handles an error that ended the run. It is reported for each remaining change, or thrown if nothing was done. */
   private stopped(error: unknown): void {
     if (this.context.signal.aborted || isCancellation(error)) {
       const done = this.results.doneIds();
@@ -107,7 +107,7 @@ class Application {
     this.results.rest(messageOf(error));
   }
 
-  /** Everything that has no content. */
+  /** Restores the objects that do not need the archive's contents. */
   private async begin(head: SwarmHead): Promise<void> {
     const { request, context } = this;
     this.source = sourceOf(head, request.content);
@@ -129,7 +129,7 @@ class Application {
           if (kind !== 'volume') this.results.notReached(id, reason);
       }
     } else if (address !== '' && definition === undefined && reached.manager === undefined) {
-      // A backup of some objects has none of the swarm's own settings.
+      // A backup of selected objects does not contain the swarm's settings.
       await create();
     }
     this.live = await readTarget(reached, context);
@@ -159,7 +159,7 @@ class Application {
     }
   }
 
-  /** Carries one change out; what fails is told, and the others go on. */
+  /** Applies one change. A failure is recorded, and the other changes continue. */
   private async one(change: PlannedChange, apply: () => Promise<string>): Promise<void> {
     const { id } = change;
     if (this.results.has(id)) return;
@@ -207,7 +207,9 @@ class Application {
     await this.stoppedServices.free(on, target ?? name);
   }
 
-  /** Starts the services again that nothing waits for any more. Those that are updated start by their update. */
+  /**
+   * Restarts the stopped services that no remaining change needs. Services that are updated start with their update.
+   */
   private async startUnused(): Promise<void> {
     for (const service of this.stoppedServices.names) {
       const own = this.active.filter(({ stops }) => stops?.includes(service));
@@ -230,7 +232,7 @@ class Application {
     }
   }
 
-  /** An image that a restored service needs and no engine has. */
+  /** Returns a sink that loads an image, if a restored service or container needs it and no engine has it. */
   private async image(name: string): Promise<ContentSink | undefined> {
     const { request, live, context } = this;
     const isNeeded = this.active.some(({ id, kind }) => {
@@ -251,7 +253,7 @@ class Application {
     return { change, definition, names: source.names, on, content, journal, helpers, context };
   }
 
-  /** The engine on which an object is made that a node has for itself. */
+  /** Returns the target engine for an object that belongs to a single node. */
   private engineOf({ node: from = '' }: Definition): NodeEngine {
     const { source, live, request } = this;
     const node = nodeOf(from, { source, target: live.target, choices: request.choices });
@@ -262,7 +264,7 @@ class Application {
     });
   }
 
-  /** The whole backup was sound: what depends on everything else. */
+  /** Restores the services, which depend on everything else. Runs after the whole backup has been verified. */
   private async services(): Promise<void> {
     const { source, request, context } = this;
     const services = this.active.filter(({ kind }) => kind === 'service');
@@ -272,7 +274,8 @@ class Application {
     const ids = targetIds(source, this.live, names, request.choices);
     for (const change of services) {
       const needed = needsOf(this.definition(change.id), source);
-      // The plan knows what can't be restored at all, and has found the service possible without it.
+      // Only failed changes count: the plan has already found that the service works without objects that can't be
+      // restored.
       const failed = needed.find(
         (id) => this.active.some((one) => one.id === id) && this.results.failure(id) !== undefined,
       );
@@ -289,7 +292,7 @@ class Application {
     }
   }
 
-  /** Containers of no service, each after the files and the containers that it needs. */
+  /** Restores standalone containers, each after the files and containers that it needs. */
   private async containers(): Promise<void> {
     const { source, swarm, context, results, request } = this;
     const containers = this.active.filter(
@@ -312,7 +315,7 @@ class Application {
     }
   }
 
-  /** What could not be put back stays in the journal for the next run. */
+  /** Containers that could not be put back stay in the journal for the next run. */
   private async endReplacing(): Promise<void> {
     const journal = await this.replacing?.catch(() => undefined);
     if (journal === undefined) return;
@@ -371,10 +374,10 @@ const BEFORE_VOLUMES: Readonly<Record<string, (work: Work) => Promise<string>>> 
 };
 
 /**
- * Carries the chosen changes out while the backup streams by: the swarm, what has no content, volumes as they come, and
- * services once the whole backup has been checked. Then reads everything back.
+ * Applies the chosen changes while the backup is streamed: first the swarm and objects without content, then volumes as
+ * they arrive, and services after the whole backup has been verified. Finally checks the result.
  *
- * @throws `core.cancelled`; what stops it before anything was done
+ * @throws `core.cancelled`, or the error that ended the run before anything was done
  */
 export async function applyChanges(
   swarm: SwarmConnections,

@@ -13,7 +13,7 @@ import { nodeOf } from './planner';
 import { poll, targetName, type Work } from './work';
 import { replayBody } from '../archive/replayBody';
 
-/** Makes it on each node that is reached and lacks it. */
+/** Creates a config-only network on each reachable node that lacks it. */
 async function applyNodeNetwork(work: Work): Promise<string> {
   const { definition, source, live, choices, context } = work;
   const there = live.target.definitions.find(({ id }) => id === definition.id);
@@ -35,14 +35,14 @@ async function applyNodeNetwork(work: Work): Promise<string> {
   return `Created on ${made.map(({ name }) => name).join(', ')}.`;
 }
 
-/** Seconds until a network has its addresses; one that gets none never will. */
+/** The time that a network gets to receive its addresses. After that it never will. */
 const ALLOCATION_SECONDS = 10;
-/** Seconds until a removed network has gone from the swarm. */
+/** The time that a deleted network gets to disappear from the swarm. */
 const REMOVAL_SECONDS = 20;
 
 /**
- * Creates a network, in place of the one of the same name where the plan says so. An engine answers "created" also when
- * another network has the addresses; such a one never comes up, and is taken away again.
+ * Creates a network, replacing the one of the same name if the plan says so. The engine reports success even if another
+ * network has the addresses. Such a network never starts, so it is deleted again.
  */
 export async function applyNetwork(work: Work): Promise<string> {
   const { change, definition, source, manager, context, live } = work;
@@ -54,7 +54,7 @@ export async function applyNetwork(work: Work): Promise<string> {
     const ingress = definition.value.Ingress === true ? live.target.ingress?.id : undefined;
     const old = `/networks/${ingress ?? textAt(there?.value, 'Id') ?? name}`;
     await remove(manager, old);
-    // Until the node has let go of it, an engine lists the old one beside the new one.
+    // The engine lists the old network next to the new one until the node has released it.
     const request = { purpose: 'wait until a network has gone', signal };
     const isGone = async () => !(await isFound(manager.json(old, request))) || undefined;
     await poll(isGone, { seconds: REMOVAL_SECONDS, signal });
@@ -62,7 +62,7 @@ export async function applyNetwork(work: Work): Promise<string> {
   const freeAddresses = change.code === CODES.subnetTaken;
   const { body } = replayBody(definition, source.names, NO_IDS, { name, freeAddresses });
   const id = await create(work, name, body);
-  // Others are made on each node when they are used.
+  // Networks with other drivers are created on each node when they are used.
   if (textAt(body, 'Driver') !== 'overlay') return 'Created.';
   const network = await poll(
     async () => {
@@ -88,7 +88,7 @@ async function create({ manager, context, change }: Work, name: string, body: Js
       const request = { method: 'POST', body, purpose, signal } as const;
       return (await manager.json('/networks/create', request, createdSchema)).Id;
     } catch (error) {
-      // The one that was removed goes from the swarm a moment later.
+      // The deleted network takes a moment to disappear from the swarm.
       const isLate = change.action === 'update' && isStatus(error, 409, 500);
       if (!isLate || Date.now() > end) throw error;
       await sleep(500, undefined, { signal });

@@ -18,16 +18,16 @@ import type { LiveTarget } from './target';
 import { poll, targetName, type Work } from './work';
 import { replayBody, type TargetIds } from '../archive/replayBody';
 
-/** Tries of an update that another one came before. */
+/** The maximum number of attempts when an update conflicts with another one. */
 const UPDATE_TRIES = 5;
 
-/** The version that an update of an object has to name. */
+/** Returns the version that an update of the object must specify. */
 export function versionOf(value: unknown): string {
   const index = objectAt(value, 'Version')['Index'];
   return typeof index === 'number' || typeof index === 'bigint' ? String(index) : '';
 }
 
-/** Reads an object, changes it and writes it back; again when somebody else was faster. */
+/** Reads an object, changes it and writes it back. Retries if it was changed meanwhile. */
 export async function update(
   { manager, context: { signal } }: Pick<Work, 'manager' | 'context'>,
   path: string,
@@ -49,7 +49,7 @@ export async function update(
   }
 }
 
-/** Labels and availability of a node. */
+/** Restores a node's labels and availability. */
 export async function applyNode(work: Work): Promise<string> {
   const { change, definition, live, choices, source } = work;
   const node = nodeOf(change.name, { source, target: live.target, choices });
@@ -64,7 +64,7 @@ export async function applyNode(work: Work): Promise<string> {
   return `${node.name} has the labels of the backup.`;
 }
 
-/** Creates a secret or config, or gives it other labels. */
+/** Creates a secret or config, or updates its labels. */
 export async function applyData(work: Work): Promise<string> {
   const { change, definition, source, manager, payload, context, live } = work;
   const { signal } = context;
@@ -86,7 +86,7 @@ export async function applyData(work: Work): Promise<string> {
   return 'Created.';
 }
 
-/** Names under which the backup's objects are on the target, as far as they got other ones. */
+/** The target names of the objects that are restored under another name. */
 export class TargetNames {
   private readonly names = new Map<string, string>();
 
@@ -101,7 +101,7 @@ export class TargetNames {
     return this.names.get(`${kind}/${name}`) ?? name;
   }
 
-  /** A volume's, on whichever node it got another one. */
+  /** Returns a volume's new name, if it has one on any node. */
   volume(name: string, source: Source): string | undefined {
     for (const { kind, name: own, id } of source.definitions) {
       const target = kind === 'volume' && own === name ? this.names.get(id) : undefined;
@@ -111,7 +111,7 @@ export class TargetNames {
   }
 }
 
-/** Finds ids on the target as it is now. */
+/** Returns lookups for the current IDs on the target. */
 export function targetIds(
   source: Source,
   { target }: LiveTarget,
@@ -140,14 +140,14 @@ export function targetIds(
   };
 }
 
-/** Creates a service, or gives it the settings of the backup. */
+/** Creates a service, or updates it to the settings in the backup. */
 export async function applyService(work: Work, ids: TargetIds): Promise<string> {
   const { change, definition, source, manager, choices, context, live } = work;
   const { signal } = context;
   const name = targetName(work);
   const options = { ...serviceOptions({ choices }), name };
   const { body, unresolved } = replayBody(definition, source.names, ids, options);
-  // A node that is not there is a constraint that nobody meets: accepted with the plan.
+  // A missing node only leaves a constraint unmet, which the user accepted with the plan.
   const missing = unresolved.filter(({ kind }) => kind !== 'node');
   if (missing.length > 0) {
     throw coreErrors.planChanged({
@@ -161,12 +161,12 @@ export async function applyService(work: Work, ids: TargetIds): Promise<string> 
   }
   const there = findDefinition(live.target.definitions, 'service', name);
   const id = textAt(there?.value, 'ID') ?? '';
-  // Each update counts on, so that tasks are made anew as with the engine's own tools.
+  // Replaces the whole spec, so tasks are recreated as they are with Docker's own tools.
   await update(work, `/services/${id}`, `update the service ${name}`, () => body);
   return 'Updated.';
 }
 
-/** Ids of the backup's objects that a service needs. */
+/** Lists the IDs of the backup's objects that a service needs. */
 export function needsOf(definition: Definition, source: Source): string[] {
   const needs: string[] = [];
   const note = (kind: 'network' | 'secret' | 'config') => (name: string) => {
@@ -191,14 +191,14 @@ export function needsOf(definition: Definition, source: Source): string[] {
   return needs;
 }
 
-/** Seconds until a new swarm has its leader. */
+/** The time that a new swarm gets to elect its leader. */
 const LEADER_SECONDS = 60;
 
 /**
- * Creates a swarm on the main engine, with the settings of the backup where it has any; not autolocked, as nobody would
- * have the key.
+ * Creates a swarm on the main engine, with the backup's settings if there are any. Autolock stays off, because nobody
+ * would have the key.
  *
- * @returns the engines as they are then
+ * @returns the engines in their new state
  */
 export async function createSwarm(
   swarm: SwarmConnections,
@@ -242,7 +242,7 @@ export async function createSwarm(
   });
 }
 
-/** Settings that say nothing are left to the engine. */
+/** Removes zero and empty settings, so that the engine uses its defaults. */
 function used(value: JsonObject): JsonObject {
   return Object.fromEntries(
     Object.entries(value).filter(
@@ -251,7 +251,7 @@ function used(value: JsonObject): JsonObject {
   );
 }
 
-/** Gives a swarm the settings of the backup; tokens and autolock stay. */
+/** Updates the swarm to the settings in the backup. Tokens and autolock are not changed. */
 export async function updateSwarm({ definition, source, manager, context }: Work): Promise<string> {
   const { signal } = context;
   const live = await manager.json<JsonObject>('/swarm', { purpose: 'describe its swarm', signal });

@@ -13,10 +13,10 @@ import {
   type Planning,
 } from './model';
 
-/** Bytes that a secret may have: one less than the limit (swarmkit api/validation/secrets.go). */
+/** The largest secret: one byte below the limit in swarmkit api/validation/secrets.go. */
 const MAX_SECRET_BYTES = 511_999;
 
-/** What a secret or config gets. Only labels can be changed in place; other data needs another name. */
+/** Decides how to restore a secret or config. Only labels can be changed in place. Different data needs a new name. */
 export function decideData(definition: Definition, planning: Planning): Decision {
   const { kind, id, name } = definition;
   const live = planning.live(kind, name);
@@ -63,7 +63,7 @@ interface Needs {
 }
 
 function needsOf(definition: Definition, { payloads, source }: Planning): Needs {
-  // One that a driver provides has no payload of its own.
+  // A secret that a driver provides has no value of its own.
   const hasDriver = textAt(definition.value, 'Spec', 'Driver', 'Name') !== undefined;
   if (definition.kind !== 'secret' || hasDriver) return { given: false };
   const stored = source.secrets[definition.id];
@@ -81,7 +81,7 @@ function needsOf(definition: Definition, { payloads, source }: Planning): Needs 
   };
 }
 
-/** What is wrong with a payload in base64; undefined when nothing is. Tells nothing of what it holds. */
+/** Returns what is wrong with a base64 secret value, if anything, without revealing the value. */
 function payloadProblem(payload: string): string | undefined {
   if (!/^[A-Za-z0-9+/]*={0,2}$/.test(payload) || payload.length % 4 !== 0) {
     return 'it is not base64';

@@ -10,18 +10,18 @@ import { fileId, foldersAbove, type SavedFiles } from './savedFiles';
 const LOST_TIME =
   'Its time of change becomes 1 January 1970: Docker can only set times from 1970 to 2262.';
 
-/** A further name of a file that is restored or there already: others are linked to it. */
+/** The name of a restored or existing file that its other hard links point to. */
 interface FirstName {
   path: string;
-  /** It is written, and so gets a new inode. */
+  /** Whether the file is written, and so gets a new inode. */
   isWritten: boolean;
 }
 
 /**
- * Decides what happens to each chosen file of a volume. Files that differ are replaced, since whoever names a file wants it
- * back. A folder is replaced by something else, or the other way round, only if the person chose to replace.
+ * Decides how to restore each chosen file of a volume. Files that differ are replaced by default, because the user
+ * selected them. A folder replaces a non-folder, or the reverse, only if the user chose "replace".
  *
- * @param volume its id
+ * @param volume the volume's ID
  */
 export function decideFiles(
   volume: string,
@@ -34,9 +34,9 @@ export function decideFiles(
 
 class FilePlan {
   readonly changes: PlannedChange[] = [];
-  /** Paths that will not be folders, with what they are. */
+  /** The paths that will not be folders after the restore, with their types. */
   private readonly noFolders = new Map<string, string>();
-  /** By the path that hard links lead to in the backup. */
+  /** By the path that hard links point to in the backup. */
   private readonly firstNames = new Map<string, FirstName>();
 
   constructor(
@@ -58,7 +58,7 @@ class FilePlan {
     const id = fileId(volume, path, isFolder);
     const chosen = choices.except?.includes(id) !== true;
     const now = live.files.get(path);
-    // A folder above the chosen ones stays as it is, and was only looked at.
+    // A parent folder of the chosen files was only inspected, and is not changed.
     if (isFolder && now?.type === 'directory' && now.inode === undefined) return;
     const restored = isLink ? this.firstNames.get(entry.link) : undefined;
     const first = restored ?? (isLink ? this.existingName(entry.link) : undefined);
@@ -78,7 +78,7 @@ class FilePlan {
     this.changes.push({ id, kind: 'volume', name, chosen, ...size, ...lost, ...decision, ...own });
   }
 
-  /** Where something above it is no folder, or it may not be made at all. */
+  /** Returns a decision if a parent is not a folder, or the entry must not be created. */
   private blocked(path: string, state: EntryState): Decision | undefined {
     const above = foldersAbove(path).find((folder) => this.noFolders.has(folder));
     if (above !== undefined) {
@@ -116,11 +116,11 @@ class FilePlan {
     if ((policy ?? 'replace') !== 'replace') {
       return { action: 'conflict', code: CODES.differs, differences };
     }
-    // What is in a folder stays.
+    // Updating a folder keeps its contents.
     return { action: 'update', differences, ...(!is && { destructive: true }) };
   }
 
-  /** `The folder of this name with 3 files (12 kB)`. */
+  /** Describes what replacing a path would delete. */
   private lostText(path: string, now: LiveFile): string {
     if (now.type !== 'directory') {
       return `There is ${typeText(now.type)} of this name (${bytesText(now.size)}), which`;
@@ -136,7 +136,7 @@ class FilePlan {
     return !isKnown || inode === now.inode;
   }
 
-  /** The first name of a hard-linked file that is not restored, if the file exists and is as in the backup. */
+  /** Returns the first name of a hard-linked file that is not restored, if it exists and matches the backup. */
   private existingName(path: string): FirstName | undefined {
     const state = this.saved.files.get(path) ?? this.saved.origins.get(path);
     const now = this.live.files.get(path);
@@ -144,7 +144,9 @@ class FilePlan {
     return differingStates(state, now).length === 0 ? { path, isWritten: false } : undefined;
   }
 
-  /** A further name whose first one is not restored is linked to the existing file, or gets the content itself. */
+  /**
+   * Decides on a hard link whose first name is not restored: it is linked to the existing file, or gets the content.
+   */
   private withoutFirst(path: string, exists: boolean): Partial<Decision> {
     const first = fileId(this.volume, path, false);
     if (exists) {

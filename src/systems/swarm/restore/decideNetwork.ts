@@ -46,23 +46,23 @@ function holds(range: Range, other: Range): boolean {
   return list.check(other.address, other.family);
 }
 
-/** Whether two subnets in CIDR notation have an address in common; what is no subnet has none. */
+/** Whether two CIDR subnets have an address in common. False if either is invalid. */
 export function overlap(one: string, other: string): boolean {
   const a = parse(one);
   const b = parse(other);
   if (a === undefined || b === undefined || a.family !== b.family) return false;
-  // Of two that overlap, the wider holds the first address of the narrower.
+  // If two subnets overlap, the wider one contains the first address of the narrower one.
   return a.prefix <= b.prefix ? holds(a, b) : holds(b, a);
 }
 
-/** The network as one node has it; undefined where it has none. */
+/** Returns one node's version of a config-only network, if it has one. */
 export function ownOf(definition: Definition | undefined, node: string): Definition | undefined {
   const own = objectAt(definition?.value, ON_NODES)[node];
   if (definition === undefined || own === undefined) return undefined;
   return { ...definition, value: own as JsonObject };
 }
 
-/** What a network gets that holds settings only. Each node has its own: it is made where it is missing. */
+/** Decides how to restore a config-only network. Each node has its own, which is created where it is missing. */
 function decideNodeNetwork(definition: Definition, planning: Planning): Decision {
   const { name } = definition;
   const live = planning.live('network', name);
@@ -102,12 +102,12 @@ function decideNodeNetwork(definition: Definition, planning: Planning): Decision
 
 const ADDRESSES = /^IPAM\.Config/;
 
-/** What a network gets. It can't be changed in place: replacing means removing it first. */
+/** Decides how to restore a network. It can't be changed in place, so replacing it deletes it first. */
 export function decideNetwork(definition: Definition, planning: Planning): Decision {
   const { name } = definition;
   const node = definition.node === undefined ? undefined : planning.nodeFor(definition.node);
   if (definition.node === undefined) {
-    // Every engine has its own, and services find it by its name.
+    // Every engine has its own, and services find it by name.
     if (isPredefinedNetwork(definition)) return { action: 'leave' };
     if (definition.value.ConfigOnly === true) return decideNodeNetwork(definition, planning);
     if (definition.value.Ingress === true) return decideIngress(definition, planning);
@@ -133,12 +133,12 @@ function differences(
   besides = false,
 ): string[] {
   const found = differencesAs(definition, name, live, planning);
-  // Who let the engine choose other addresses has them.
+  // Addresses are expected to differ if the user let the engine choose them.
   const isFree = besides || accepts(planning.choices, CODES.subnetTaken);
   return isFree ? found.filter((path) => !ADDRESSES.test(path)) : found;
 }
 
-/** @param node of the target, for a network that only one engine has */
+/** @param node the target node, for a network of a single engine */
 function create(
   definition: Definition,
   target: string,
@@ -176,7 +176,7 @@ function create(
   return { action: 'create' };
 }
 
-/** The subnets of the swarm, or those of one engine. */
+/** Lists the subnets in use in the swarm, or on one engine. */
 function usedSubnets({ target }: Planning, node: string | undefined) {
   if (node === undefined) return target.subnets;
   return target.definitions
@@ -185,8 +185,8 @@ function usedSubnets({ target }: Planning, node: string | undefined) {
 }
 
 /**
- * An ingress network of one's own. A swarm has one at most, so it takes the place of the one that is there, which an
- * engine allows only while no service publishes a port through it.
+ * Decides how to restore a custom ingress network. A swarm can have only one, so it replaces the existing one. The
+ * engine allows that only while no service publishes a port through it.
  */
 function decideIngress(definition: Definition, planning: Planning): Decision {
   const { name } = definition;
@@ -215,5 +215,5 @@ function publishes(service: unknown): boolean {
   return ports.some((port) => textAt(port, 'PublishMode') !== 'host');
 }
 
-/** A few names, and how many more. */
+/** Lists up to three names, and counts the rest. */
 export const list = (names: readonly string[]): string => someText(names, 3);

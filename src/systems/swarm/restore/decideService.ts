@@ -15,7 +15,7 @@ import {
 import { hasNewName, mountsOf, unnamedOf, type UnnamedVolume } from './unnamed';
 import type { TargetNode } from './model';
 
-/** Why a service would not find the volume of a mount as the backup had it. @param source may be a template */
+/** Returns a blocker if a mount would not find its volume from the backup. @param source may be a template */
 function mountProblem(source: string, planning: Planning): Hindrance | undefined {
   const volumes = planning.source.definitions.filter(
     ({ kind, name }) => kind === 'volume' && namesVolume(source, name),
@@ -25,7 +25,7 @@ function mountProblem(source: string, planning: Planning): Hindrance | undefined
     return target === undefined ? [] : [{ name, node, target }];
   });
   if (source.includes('{{')) {
-    // A name that is made up for each task can't be changed for one of them.
+    // A templated name can't be changed for a single task.
     const renamed = restored.filter(({ name, target }) => target !== name);
     if (renamed.length === 0) return undefined;
     const names = list(renamed.map(({ name, target }) => `${name} (as ${target})`));
@@ -36,7 +36,7 @@ function mountProblem(source: string, planning: Planning): Hindrance | undefined
     const reason = `It mounts the volume ${source}, which is not restored: the engine would create an empty one.`;
     return { code: CODES.volumeMissing, acceptable: true, reason };
   }
-  // A mount has one name for all nodes: where volumes of that name get several, some node would have an empty one.
+  // A mount has one name on all nodes. If its volumes get different names, some node gets an empty volume.
   if (new Set(restored.map(({ target }) => target)).size < 2) return undefined;
   const words = restored.map(({ target, node = '' }) => `${target} on ${node}`);
   const reason =
@@ -45,7 +45,7 @@ function mountProblem(source: string, planning: Planning): Hindrance | undefined
   return { code: CODES.volumeSplit, acceptable: true, reason };
 }
 
-/** What a service gets, once all it needs has been decided. */
+/** Decides how to restore a service. Its dependencies must be decided first. */
 export function decideService(definition: Definition, planning: Planning): Decision {
   const { name } = definition;
   const note = isJob(definition) ? 'It is a job: it runs again.' : undefined;
@@ -60,12 +60,12 @@ export function decideService(definition: Definition, planning: Planning): Decis
       const reason = `It is ${modeOf(live)} and was ${modeOf(definition)}. Docker can't change that. Remove the service first.`;
       return modeOf(definition) === modeOf(live) ? undefined : cannot(CODES.modeDiffers, reason);
     },
-    // From zero, tasks are counted from 1 again, as their volumes are.
+    // After scaling to zero, tasks are numbered from 1 again, like their volumes.
     replacing: () => (taskVolumes(definition, planning).length > 0 ? { stops: [name] } : {}),
   });
 }
 
-/** Volumes of single tasks that had no name, and have got one. */
+/** Lists the service's per-task unnamed volumes that were given a name. */
 function taskVolumes({ name }: Definition, { source }: Planning): UnnamedVolume[] {
   return (unnamedOf(source).get(name) ?? []).filter(
     ({ id, slot }) =>
@@ -90,7 +90,7 @@ function hindrancesOf(definition: Definition, target: string, planning: Planning
     const problem = mountProblem(source, planning);
     if (problem !== undefined) found.push(problem);
   }
-  // A swarm decides again where each task runs.
+  // The swarm schedules each task again, possibly on another node.
   const volumes = taskVolumes(definition, planning);
   const nodes = [...new Set(volumes.map(({ node }) => planning.nodeFor(node)?.name ?? node))];
   if (nodes.length > 1) {
@@ -118,7 +118,7 @@ function hindrancesOf(definition: Definition, target: string, planning: Planning
   return found;
 }
 
-/** The image of a service as it will be asked for. */
+/** Returns the image reference that the restored service will use. */
 export function imageOf(
   definition: Definition,
   planning: Pick<Planning, 'choices'>,
@@ -128,7 +128,7 @@ export function imageOf(
   return serviceOptions(planning).stripDigest === true ? image?.replace(/@.*$/, '') : image;
 }
 
-/** As `8080/tcp`. */
+/** Lists the ports published through the ingress network, as `8080/tcp`. */
 function publishedPorts(spec: unknown): string[] {
   return listAt(spec, 'EndpointSpec', 'Ports').flatMap((port) => {
     const number = valueAt(port, 'PublishedPort');
@@ -162,20 +162,19 @@ function modeOf(definition: Definition): string {
   return MODES.find(([key]) => mode[key] !== undefined && mode[key] !== null)?.[1] ?? 'replicated';
 }
 
-/** Whether its tasks run to an end. */
 export function isJob(definition: Definition): boolean {
   return modeOf(definition).endsWith('job');
 }
 
 const CONSTRAINT = /^\s*([^=!\s]+)\s*(==|!=)\s*(.*?)\s*$/s;
 
-/** Constraints of a service that name a node or a label of one; others are not judged. */
+/** Lists a service's placement constraints. */
 function placementOf(spec: unknown): string[] {
   const placement = objectAt(spec, 'TaskTemplate', 'Placement');
   return listAt(placement, 'Constraints').filter((item) => typeof item === 'string');
 }
 
-/** Whether a node meets a constraint, as far as that is known here. Follows swarmkit `manager/constraint`. */
+/** Whether a node meets a constraint. Unknown keys count as met. Follows swarmkit `manager/constraint`. */
 function meets(
   constraint: string,
   node: TargetNode,
@@ -186,7 +185,7 @@ function meets(
     (found.toLowerCase() === wanted.toLowerCase()) === (operator === '==');
   const lower = key.toLowerCase();
   if (lower === 'node.hostname') return matches(node.name);
-  // Of a node that is still to come nobody knows the id.
+  // A node that does not exist yet has no ID.
   if (lower === 'node.id') return node.id === undefined || matches(node.id);
   if (lower === 'node.role') return matches(node.role);
   if (lower.startsWith('node.labels.'))
@@ -195,8 +194,8 @@ function meets(
 }
 
 /**
- * Constraints because of which no node takes a task of the service: those that none meets, or all of them where only
- * together they leave none.
+ * Lists the constraints that keep a service off every node: those that no node meets, or all of them if only their
+ * combination excludes every node.
  */
 function unmet(
   constraints: readonly string[],
@@ -210,8 +209,8 @@ function unmet(
 }
 
 /**
- * The constraints that nodes can be compared with, and the nodes that a service asks for and that are not there.
- * Constraints by id name the node in this form: they are put back to ids. Every node meets `!=` with one that has left.
+ * Returns the constraints to test nodes against, and the required nodes that do not exist. In this spec, `node.id`
+ * constraints contain node names, which are converted back to IDs. Every node meets `!=` for a node that has left.
  */
 function constraintsOf(spec: JsonObject, { target, source }: Planning) {
   const constraints: string[] = [];
@@ -229,7 +228,7 @@ function constraintsOf(spec: JsonObject, { target, source }: Planning) {
   return { constraints, gone };
 }
 
-/** What a service asks of its nodes and none of the target's has: its tasks would wait. */
+/** Lists the placement requirements that no target node meets. The service's tasks would stay pending. */
 function unmetConstraints(spec: JsonObject, planning: Planning): string[] {
   const { constraints, gone } = constraintsOf(spec, planning);
   const labels = (node: TargetNode) => planning.labelsOf(node);

@@ -15,13 +15,13 @@ import {
 import { replayBody, type TargetIds } from '../archive/replayBody';
 
 const nobody = (): undefined => undefined;
-/** Where nothing is named by an id. */
+/** Lookups for definitions that refer to no IDs. */
 export const NO_IDS: TargetIds = { network: nobody, secret: nobody, config: nobody, node: nobody };
 
 /**
- * Settings of a swarm as a restore writes them: autolock, name and all that decides who signs its certificates stay those
- * of `live`. Another `ForceRotate` than the last one, or another certificate, makes the swarm a new root CA and new join
- * tokens (moby/swarmkit manager/controlapi/ca_rotation.go, validateCAConfig).
+ * Builds the swarm spec that a restore writes. Autolock, the name and the certificate authority keep their values from
+ * `live`. A different `ForceRotate` or certificate would give the swarm a new root CA and new join tokens
+ * (moby/swarmkit manager/controlapi/ca_rotation.go, validateCAConfig).
  */
 export function swarmSpec(
   definition: Definition,
@@ -35,7 +35,7 @@ export function swarmSpec(
     ...objectAt(live, 'CAConfig'),
     ...picked(objectAt(body, 'CAConfig'), 'NodeCertExpiry'),
   };
-  // What the backup does not know, as its engine was older, stays.
+  // Keep settings that are missing from the backup because its engine was older.
   return {
     ...live,
     ...spec,
@@ -45,7 +45,7 @@ export function swarmSpec(
   };
 }
 
-/** Where the settings would change. */
+/** Lists the settings that would change. */
 function differencesOfSwarm(
   definition: Definition,
   live: Definition,
@@ -57,9 +57,9 @@ function differencesOfSwarm(
 }
 
 /**
- * What the swarm itself gets. An engine in no swarm gets one where the person gave an address; the settings of a swarm
- * that is there are changed only when they were chosen by their own name. Autolock is never switched, tokens are never
- * rotated.
+ * Decides how to restore the swarm itself. A swarm is created if the engine is in none and the user gave an address. An
+ * existing swarm's settings change only if the swarm was chosen explicitly. Autolock is never switched, and tokens are
+ * never rotated.
  */
 export function decideSwarm(definition: Definition, planning: Planning): Decision {
   const { choices, target } = planning;
@@ -88,14 +88,13 @@ export function decideSwarm(definition: Definition, planning: Planning): Decisio
   return { action: 'update', differences: found, destructive: true };
 }
 
-/** Whether a swarm wants its unlock key after a restart. */
+/** Whether a swarm needs its unlock key after a restart. */
 export function isAutolocked(spec: JsonObject): boolean {
   return objectAt(spec, 'EncryptionConfig').AutoLockManagers === true;
 }
 
 export type Labels = Readonly<Record<string, string>>;
 
-/** Labels of a node, a service and so on. */
 export function labelsIn(spec: unknown): Labels {
   const labels = Object.entries(objectAt(spec, 'Labels'));
   return Object.fromEntries(
@@ -104,8 +103,8 @@ export function labelsIn(spec: unknown): Labels {
 }
 
 /**
- * What a node gets: labels and availability; never another role, as a manager too few may cost the quorum. Labels that
- * it lacks are added; what it has of its own is only changed when replacing was chosen.
+ * Decides how to restore a node's labels and availability. The role never changes, because one manager fewer can lose
+ * the quorum. Missing labels are added. Existing values change only if the user chose "replace".
  */
 export function decideNode(definition: Definition, planning: Planning): Decision {
   const { choices, target } = planning;
@@ -123,7 +122,7 @@ export function decideNode(definition: Definition, planning: Planning): Decision
   if (found.length === 0) return decided({ action: 'leave' });
   const adds = found.filter(({ change }) => change === 'adds').map(({ path }) => path);
   const differences = found.map(({ path }) => path);
-  // A node that this restore itself makes has nothing of its own.
+  // A node that this restore creates has no settings to preserve.
   if (!target.swarm || adds.length === found.length) {
     const reason = `It gets ${adds.join(', ') || 'its availability'}.`;
     return decided({ action: 'update', differences, reason });
@@ -158,7 +157,7 @@ function roleNote(wanted: JsonObject, live: JsonObject): string | undefined {
   return `It was a ${was} and is a ${is}; roles are not changed.`;
 }
 
-/** The body that a node gets. */
+/** Builds the request body that updates a node. */
 export function nodeBody(definition: Definition, live: JsonObject, replace: boolean): JsonObject {
   const wanted = objectAt(definition.value, 'Spec');
   const labels = replace ? labelsIn(wanted) : { ...labelsIn(live), ...labelsIn(wanted) };
@@ -166,7 +165,7 @@ export function nodeBody(definition: Definition, live: JsonObject, replace: bool
   return { ...live, Labels: { ...labels }, Availability: availability };
 }
 
-/** Labels of each node once the chosen changes are made, by its name. */
+/** Returns a node's labels after the decision is applied. */
 export function labelsAfter(node: TargetNode, { value }: Definition, decision: Decision): Labels {
   if (decision.action !== 'update') return node.labels;
   const wanted = labelsIn(value.Spec);

@@ -25,7 +25,7 @@ import { list } from './decideNetwork';
 import { isJob } from './decideService';
 import { KEEP_UNNAMED, userOfUnnamed } from './unnamed';
 
-/** What a volume gets: its definition, and its content where the backup has it. */
+/** Decides how to restore a volume: its definition, and its content if the backup has it. */
 export function decideVolume(definition: Definition, planning: Planning): Decision {
   const { choices, source } = planning;
   const content = source.contents.get(definition.id);
@@ -45,7 +45,7 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
   const explicit = choices.rename?.[definition.id];
   const state = stateOf(definition.name, node, planning);
   const live = planning.live('volume', definition.name, node.name);
-  // Who uses it has written into it since.
+  // If the volume has users, they may have written to it since.
   const isHalf =
     live !== undefined && state === 'begun' && usersOf(definition, node, planning).length === 0;
   if ((live === undefined || isHalf) && explicit === undefined && user === undefined) {
@@ -71,7 +71,7 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
     return underOtherName(definition, planning, {
       same: (other) => {
         const there = stateOf(other.name, node, planning);
-        // A copy that an earlier run has made is not made once more because somebody works with it.
+        // A copy from an earlier run is not made again just because it has been used since.
         const kept = there === 'restored' ? 'same' : there;
         return differences(other, kept).length === 0;
       },
@@ -81,7 +81,9 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
   return { ...size, ...existing(definition, node, found, state, content, planning) };
 }
 
-/** An unnamed volume whose service has another one by now: only an update of the service leads to this content. */
+/**
+ * Decides on an unnamed volume whose service now uses another one. Only updating the service can attach this content.
+ */
 function otherContent({ service, path }: MountedBy, isSkipped: boolean): Decision {
   const reason = `The service ${service} has other data at ${path} now.`;
   if (isSkipped) {
@@ -94,13 +96,13 @@ function otherContent({ service, path }: MountedBy, isSkipped: boolean): Decisio
   );
 }
 
-/** Why a volume counts as another, where its differences do not say it. */
+/** Explains why a volume counts as different, if its differences do not show that. */
 const REASONS: Partial<Record<VolumeState, string>> = {
   unknown: 'Its content was not compared, because it is large or can’t be read.',
   restored: 'An earlier restore created this content. It has changed since, or was not compared.',
 };
 
-/** It is there and differs. */
+/** Decides on a volume that exists and differs from the backup. */
 function existing(
   definition: Definition,
   node: TargetNode,
@@ -157,7 +159,7 @@ function existing(
   };
 }
 
-/** The services that use a volume; undefined where something else uses it, or one of them can't be stopped. */
+/** Lists the services that use a volume. Undefined if anything else uses it, or a service can't be stopped. */
 function servicesToStop(users: readonly string[], planning: Planning): string[] | undefined {
   const names: string[] = [];
   for (const user of users) {
@@ -169,7 +171,7 @@ function servicesToStop(users: readonly string[], planning: Planning): string[] 
   return names.sort();
 }
 
-/** Whether a volume's data is in memory: it is gone as soon as no container uses the volume. */
+/** Whether a volume's data is in memory, and so is lost as soon as no container uses the volume. */
 export function isInMemory({ value }: Pick<Definition, 'value'>): boolean {
   const type = textAt(value, 'Options', 'type');
   return (textAt(value, 'Driver') ?? 'local') === 'local' && (type === 'tmpfs' || type === 'ramfs');
@@ -188,7 +190,10 @@ function make(
   return { action: 'create', ...defined({ bytes: content?.bytes, reason: text }) };
 }
 
-/** Why the backup lacks content that it should have: an empty volume in its place would look like the real one. */
+/**
+ * Returns why the backup lacks the volume's content, if it should have it. An empty volume would look like the real
+ * one.
+ */
 function lackingOf(
   definition: Definition,
   content: SourceContent | undefined,
@@ -197,7 +202,7 @@ function lackingOf(
   if (content?.refused?.startsWith(INCOMPLETE) === true) {
     return `The backup lacks its content: ${content.refused.slice(INCOMPLETE.length + 1)}`;
   }
-  // What lies elsewhere is there again as soon as the volume is.
+  // Data stored outside Docker is available again as soon as the volume exists.
   if (deviceOf(definition) !== undefined || isInMemory(definition)) return undefined;
   const left = source.manifest.left.find(
     ({ kind, name, node, reason }) =>
@@ -208,7 +213,7 @@ function lackingOf(
   return left === undefined ? undefined : `The backup lacks its content: ${left.message}`;
 }
 
-/** Volumes whose data is not in the engine's own folder: putting content in writes over what is there. */
+/** Returns a blocker for a volume whose data is stored outside Docker, because restoring would overwrite that data. */
 function elsewhere(
   definition: Definition,
   content: SourceContent | undefined,
@@ -226,7 +231,7 @@ function elsewhere(
   return cannot(CODES.mountedElsewhere, reason, { acceptable: true });
 }
 
-/** Where a volume's data lies, when that is not the engine's own folder. */
+/** Returns where a volume's data is stored, unless that is the engine's own folder. */
 export function deviceOf({ value }: Pick<Definition, 'value'>): string | undefined {
   if (isInMemory({ value })) return undefined;
   const options = objectAt(value, 'Options');

@@ -12,7 +12,7 @@ import {
   type TargetIds,
 } from '../archive/replayBody';
 
-/** How the person wants services to be written. */
+/** Returns the user's options for creating services. */
 export function serviceOptions({ choices }: Pick<Planning, 'choices'>): ReplayOptions {
   return {
     pinPorts: answered(choices, 'pinPorts'),
@@ -20,7 +20,7 @@ export function serviceOptions({ choices }: Pick<Planning, 'choices'>): ReplayOp
   };
 }
 
-/** A service as it will be on the target, all that it names under the target's names, and what it would miss. */
+/** Returns a service as it will be on the target, with the target's names, and the references it would be missing. */
 export function expectedService(
   definition: Definition,
   name: string,
@@ -42,7 +42,7 @@ export function expectedService(
   };
   const options = { ...serviceOptions(planning), name };
   const { body, unresolved } = replayBody(definition, planning.source.names, target, options);
-  // Names stand where ids would: each means itself.
+  // The body has names instead of IDs, so each name maps to itself.
   const nodes = new Map(planning.target.nodes.map((node) => [node.name, node.name]));
   const none = new Map<string, string>();
   const names: NameMap = { network: none, secret: none, config: none, node: nodes };
@@ -50,7 +50,7 @@ export function expectedService(
   return { expected, missing: unresolved, spec: body };
 }
 
-/** The name that a volume of the backup has on the target, where it gets another one on any node. */
+/** Returns a volume's new name, if it gets one on any node. */
 function volumeName(planning: Planning, wanted: string): string | undefined {
   for (const { kind, name, node } of planning.source.definitions) {
     if (kind !== 'volume' || name !== wanted) continue;
@@ -60,19 +60,18 @@ function volumeName(planning: Planning, wanted: string): string | undefined {
   return undefined;
 }
 
-/** Any other definition as it will be under that name. */
+/** Returns a definition other than a service as it will be under the given name. */
 function expectedOther(definition: Definition, name: string, names: NameMap): Portable {
   const form = portable(definition, names);
   if (definition.kind === 'swarm' || definition.kind === 'node') return form;
   return { ...form, name, body: { ...form.body, Name: name } };
 }
 
-/** Where what is there differs from what is wanted. */
+/** Lists the paths at which an existing object differs from the expected one. */
 export function differsFrom(expected: Portable, live: Definition, names: NameMap): string[] {
   return differences(expected, portable(live, names));
 }
 
-/** A copy of the definition's own JSON. */
 export function valueOf(definition: Definition): JsonObject {
   return copyOf(definition.value as JsonObject) as JsonObject;
 }

@@ -21,7 +21,7 @@ import { readTarget } from './target';
 
 type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | 'content'>;
 
-/** Whether single files of volumes are chosen, and not volumes: their paths go on behind that of a volume. */
+/** Whether the selection is of files inside volumes, whose paths extend a volume's ID. */
 export function areFiles(only: readonly ItemSelector[] | undefined, source: Source): boolean {
   const isFile = ({ kind, name }: ItemSelector) =>
     [...source.contents.keys()].some((id) => `${kind}/${name}`.startsWith(`${id}/`));
@@ -33,7 +33,7 @@ export function areFiles(only: readonly ItemSelector[] | undefined, source: Sour
   });
 }
 
-/** Plans the restore of single files and folders: each is compared with the existing one. */
+/** Plans the restore of single files and folders by comparing each with the existing one. */
 export async function planFiles(
   swarm: SwarmConnections,
   source: Source,
@@ -83,17 +83,17 @@ export async function planFiles(
   };
 }
 
-/** Whether these are the changes of `planFiles`: the path of a volume has but three parts. */
+/** Whether these changes come from `planFiles`. A volume's own ID has only three segments. */
 export function isOfFiles(changes: readonly PlannedChange[]): boolean {
   return changes.some(({ id, kind }) => kind === 'volume' && id.split('/').length > 3);
 }
 
-/** `volume/node1/data` of `volume/node1/data/etc/app.conf`. */
+/** Returns `volume/node1/data` for `volume/node1/data/etc/app.conf`. */
 function volumeOf(id: string): string {
   return id.split('/').slice(0, 3).join('/');
 }
 
-/** Restores files while the backup streams by, and reads them back to see the result. */
+/** Restores files while the backup is streamed, and reads them back to check the result. */
 export async function applyFiles(
   swarm: SwarmConnections,
   { choices, changes, content, stream }: Parameters<ItemisedAdapter['applyChanges']>[0],
@@ -131,7 +131,7 @@ export async function applyFiles(
       },
     });
   } catch (error) {
-    // What was done before is told with it.
+    // If some files were already restored, the error is reported along with their results.
     if (context.signal.aborted || isCancellation(error) || results.size === 0) throw error;
     failure = toErrorInfo(error).message;
   } finally {
@@ -146,7 +146,7 @@ export async function applyFiles(
     });
 }
 
-/** Access to the files of volumes, through one container each. */
+/** Gives access to the files of volumes, through one helper container per volume. */
 async function openVolumes(
   swarm: SwarmConnections,
   source: Source,
@@ -161,7 +161,7 @@ async function openVolumes(
     return { definition, node };
   };
   return {
-    /** What a volume is called on the cluster: `node1/data`. */
+    /** Returns a volume's name on the cluster: `node1/data`. */
     nameOf(volume: string): string | undefined {
       const { definition, node } = placeOf(volume);
       return definition && node && `${node.name}/${definition.name}`;

@@ -20,21 +20,21 @@ import { refuseOther } from './source';
 import { TopFolderRenamer } from './topFolder';
 
 interface FilesWork {
-  /** Its id. */
+  /** The volume's ID. */
   volume: string;
-  /** Those of this volume that were chosen. */
+  /** The chosen changes for this volume. */
   changes: readonly PlannedChange[];
   choices: RestoreChoices;
   checked: SourceContent | undefined;
   files: VolumeFiles;
 }
 
-/** Seconds that an engine may take to put away what it was given last, once the stream has ended. */
+/** The time that an engine gets to finish writing after the stream has ended. */
 const SETTLE_SECONDS = 600;
 
 /**
- * Takes the content of a volume, and sends those of its entries to the engine that are to be restored, with the headers that
- * they have. Then it reads them back: a file that differs has failed.
+ * Receives a volume's content, and sends the entries to be restored to the engine with their original headers. Then
+ * reads them back: a file that differs counts as failed.
  */
 export class FilesFill implements ContentSink {
   private readonly body = new PassThrough({ highWaterMark: 1 << 18 });
@@ -43,16 +43,16 @@ export class FilesFill implements ContentSink {
   private readonly states: EntryStates;
   private readonly saved: SavedFiles = { files: new Map(), origins: new Map() };
   private readonly changes: ReadonlyMap<string, PlannedChange>;
-  /** By the id of a file that is not restored: the other name that gets its content. */
+  /** Maps the ID of a file that is not restored to the hard link that gets its content. */
   private readonly heirs: ReadonlyMap<string, string>;
-  /** Ids of existing files that get other names. */
+  /** The IDs of existing files that get new hard links. */
   private readonly linked: ReadonlySet<string>;
   private readonly sending: Promise<void>;
   private failure: unknown;
-  /** Called when there is room in the body, or nobody takes it any more. */
+  /** Called when the body has room again, or has been closed. */
   private goOn = (): void => undefined;
 
-  /** @param told gets the result of each change that has something to do */
+  /** @param onResult receives the result of each active change */
   constructor(
     private readonly work: FilesWork,
     private readonly told: (result: ChangeResult) => void,
@@ -80,7 +80,7 @@ export class FilesFill implements ContentSink {
       },
     );
     for (const event of ['drain', 'close']) this.body.on(event, () => this.goOn());
-    // Told by the one who sends it.
+    // The request that sends the body reports the error.
     this.body.on('error', () => undefined);
     const replacesKinds = changes.some((one) => isActive(one) && one.code === CODES.otherKind);
     this.sending = files.write(this.body, { replacesKinds, timeout: SETTLE_SECONDS });
@@ -114,7 +114,9 @@ export class FilesFill implements ContentSink {
     for (const { id } of this.work.changes.filter(isActive)) this.failed(id, error);
   }
 
-  /** Links lead to the first name that is restored, and folders keep their times when something in them is replaced. */
+  /**
+   * Selects the entries to send. Links point to the first restored name, and folders are included to keep their times.
+   */
   private choose({ rawPath, rawLink, type }: TarEntry): boolean | EntryNames {
     const { volume } = this.work;
     const path = plainPath(rawPath);
@@ -130,7 +132,7 @@ export class FilesFill implements ContentSink {
     return first === undefined ? true : { link: this.pathOf(first) };
   }
 
-  /** As the engine names it in a tar; one character a byte. */
+  /** Returns the path as the engine writes it in a tar, with one character per byte. */
   private pathOf(id: string): string {
     return `./${pathBytes(id.slice(this.work.volume.length + 1)).toString('latin1')}`;
   }
@@ -146,7 +148,7 @@ export class FilesFill implements ContentSink {
     this.body.destroy();
   }
 
-  /** Plans once more: where a change is still to be made, the restore has failed. */
+  /** Plans again. Any change that is still needed means that its restore failed. */
   private async readBack(): Promise<void> {
     const { volume, changes, choices, files } = this.work;
     const active = changes.filter(isActive);
@@ -158,7 +160,7 @@ export class FilesFill implements ContentSink {
       );
       for (const { id, reason } of active) {
         const { action = 'leave', differences = [], reason: why } = left.get(id) ?? {};
-        // Whoever works in a folder changes its time.
+        // A folder's time changes whenever a program works in it.
         const isSame = id.endsWith('/') && differences.join() === 'time';
         if (action === 'leave' || (action === 'update' && isSame)) {
           this.told({ id, result: 'done', ...defined({ message: reason }) });

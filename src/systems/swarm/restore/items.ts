@@ -13,7 +13,7 @@ import { lostItems } from './lostData';
 import { answered, CODES, type PlanInput } from './model';
 import { nodeOf, nodesOf } from './planner';
 
-/** Which nodes take the place of which, and which are missing. */
+/** Reports which nodes replace which, and which are missing. */
 function* nodeItems(
   input: PlanInput,
   changes: readonly PlannedChange[],
@@ -59,12 +59,12 @@ function* nodeItems(
   }
 }
 
-/** Whether it needs a swarm: volumes, containers and networks that stand with their node do not. */
+/** Whether a change needs a swarm. Volumes, containers and other objects of a single node do not. */
 function needsSwarm({ id, kind }: PlannedChange): boolean {
   return kind !== 'volume' && kind !== 'container' && id.split('/').length < 3;
 }
 
-/** Whether there is a swarm that takes objects, and how it differs from the backup's. */
+/** Reports whether the target has a usable swarm, and how it differs from the backup's. */
 function* swarmItems(
   { target, source, choices }: PlanInput,
   changes: readonly PlannedChange[],
@@ -130,7 +130,7 @@ function* swarmItems(
   }
 }
 
-/** What has to be known before a restore; a blocker stops all of it. */
+/** Lists the notices of a restore plan. A blocker among them stops the whole restore. */
 export function planItems(
   input: PlanInput,
   changes: readonly PlannedChange[],

@@ -8,24 +8,24 @@ import { unlessNotFound } from '../../shared/docker/engine/errors';
 import { EntryStates, type EntryState } from '../../shared/tar/entryStates';
 import { foldersAbove, type SavedFiles } from './savedFiles';
 
-/** A file as it is now. */
+/** The current state of a file. */
 export interface LiveFile extends EntryState {
-  /** The same for all names of one file that were read together. Undefined where that is not known. */
+  /** The same for all hard links of a file that were read together. Undefined if unknown. */
   inode: string | undefined;
 }
 
-/** What a volume has now in the place of chosen files, by their paths. */
+/** The current state of the chosen paths of a volume. */
 export interface LiveFiles {
   files: ReadonlyMap<string, LiveFile>;
-  /** What is in folders that stand where the backup has something else. */
+  /** The size of each folder at a path where the backup has a non-folder. */
   inFolders: ReadonlyMap<string, { files: number; bytes: number }>;
 }
 
 const statSchema = z.looseObject({ mode: z.number(), size: z.number() });
 
-/** First names of hard-linked files that are looked for one by one. Beyond that, each link becomes a file. */
+/** The maximum number of hard link targets to look up one by one. Beyond that, each link becomes a separate file. */
 const MOST_ORIGINS = 1000;
-/** Times that a folder is read: an engine ends a tar in the middle when a file in it gets shorter. */
+/** The maximum number of attempts to read a folder. The engine cuts off the tar if a file shrinks meanwhile. */
 const TRIES = 3;
 
 /** The files of one volume, reached through a container that is never started. */
@@ -40,10 +40,10 @@ export class VolumeFiles {
   ) {}
 
   /**
-   * Reads the existing files, and those that chosen hard links lead to.
+   * Reads the existing files, and those that the chosen hard links point to.
    *
-   * @param chosen paths as they were chosen, without their last slash
-   * @throws what the engine says
+   * @param chosen the chosen paths, without a trailing slash
+   * @throws the engine's error
    */
   async look({ files, origins }: SavedFiles, chosen: Iterable<string>): Promise<LiveFiles> {
     this.files.clear();
@@ -56,7 +56,7 @@ export class VolumeFiles {
     const isCovered = (path: string) =>
       (path !== '' && known.has('')) || foldersAbove(path).some((folder) => known.has(folder));
     for (const root of roots.filter((path) => !isCovered(path))) {
-      // From the top: below something else there is nothing.
+      // Go from the top down: nothing exists below a non-folder.
       let isReached = true;
       for (const folder of foldersAbove(root).reverse()) {
         if (!isReached) break;
@@ -69,10 +69,10 @@ export class VolumeFiles {
   }
 
   /**
-   * Puts a tar in whose names begin with `v/`.
+   * Extracts a tar whose names begin with `v/`.
    *
-   * @param replacesKinds a file may take the place of a folder with all that is in it, and a folder that of a file
-   * @param timeout seconds that the engine may take once the stream has ended
+   * @param replacesKinds whether a file may replace a folder with all its contents, and a folder a file
+   * @param timeout seconds that the engine may take after the stream has ended
    */
   async write(
     body: Readable,
@@ -83,7 +83,7 @@ export class VolumeFiles {
     await this.engine.send(`/containers/${this.container}/archive`, body, request);
   }
 
-  /** Learns what stands in a folder's place; what is in it is not read. */
+  /** Reads the type of the entry at a folder's path, without its contents. */
   private async lookAtFolder(path: string): Promise<void> {
     const reply = await this.open(path, { bulk: false });
     if (reply === undefined) return;
@@ -110,7 +110,7 @@ export class VolumeFiles {
     for (let tries = 1; ; tries++) {
       try {
         const further = await this.read(root, saved);
-        // Their first names are not in the backup, or lie elsewhere: asked for alone, each is a file.
+        // These links point to files outside the backup or the folder. Requested alone, each is returned as a file.
         for (const path of further) await this.read(path, saved);
         return;
       } catch (error) {
@@ -121,8 +121,8 @@ export class VolumeFiles {
   }
 
   /**
-   * @param folder above it, which is read in its place
-   * @returns names of files whose first names were not kept
+   * @param folder a parent folder to read instead of `root`
+   * @returns the hard links whose targets were not recorded
    */
   private async read(
     root: string,
@@ -137,7 +137,7 @@ export class VolumeFiles {
     let inTheWay: string | undefined;
     const here = (path: string) => {
       if (folder !== undefined) return folder === '' ? path : `${folder}/${path}`;
-      // An engine names all by the last part of the path that it was asked for.
+      // The engine prefixes all names with the last segment of the requested path.
       const slash = path.indexOf('/');
       const rest = slash < 0 ? '' : path.slice(slash + 1);
       return root === '' || rest === '' ? root + rest : `${root}/${rest}`;
@@ -153,7 +153,7 @@ export class VolumeFiles {
         isWanted: (name, { type, size }) => {
           const path = here(name);
           seen.entries++;
-          // Beside it may be the first name of a hard-linked file.
+          // A file outside `root` may be the target of a hard link.
           if (path !== root && root !== '' && !path.startsWith(`${root}/`)) return type === 'file';
           const before = saved.get(path);
           if (inTheWay !== undefined && path.startsWith(`${inTheWay}/`)) {
@@ -175,7 +175,7 @@ export class VolumeFiles {
     } finally {
       body.destroy();
     }
-    // Engine 20.10 finds no name that is not UTF-8, and gives an empty tar.
+    // Engine 20.10 can't find names that are not UTF-8, and returns an empty tar.
     if (seen.entries === 0 && folder === undefined) {
       return this.read(root, saved, root.slice(0, Math.max(0, root.lastIndexOf('/'))));
     }
@@ -188,10 +188,10 @@ export class VolumeFiles {
     return further;
   }
 
-  /** Undefined where there is nothing of that name. @param bulk faster, and without headers */
+  /** Requests a path's tar. Returns undefined if the path does not exist. @param bulk faster, but without headers */
   private async open(path: string, { bulk }: { bulk: boolean }): Promise<EngineReply | undefined> {
     const full = `/${MOUNT}/${path}`.replace(/\/+/g, '/').replace(/\/$/, '');
-    // By its bytes: not every name is UTF-8.
+    // Escape byte by byte, because not every name is UTF-8.
     const escaped = full.replace(
       /[^\w./-]/g,
       (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`,

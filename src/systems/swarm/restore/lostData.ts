@@ -21,7 +21,7 @@ export function lostVolumes(
   return replacedServices(changes).flatMap((service) => unnamedVolumes?.get(service) ?? []);
 }
 
-/** What is deleted with the containers of a service, besides what the changes show. */
+/** Reports the data that is deleted with replaced containers, which the changes do not show. */
 export function lostItems(changes: readonly PlannedChange[], target: Target): RestorePlanItem[] {
   const services = replacedServices(changes);
   if (services.length === 0) return [];

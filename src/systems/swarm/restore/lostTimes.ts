@@ -8,7 +8,7 @@ import { EntryStates } from '../../shared/tar/entryStates';
 import { walkSwarmArchive } from '../archive/walkArchive';
 import type { SourceContent } from './model';
 
-/** Sums up what an engine keeps of a volume: its times as they are after a restore. */
+/** Computes a checksum of a volume's entries, with their times as they are after a restore. */
 class KeptSum {
   private readonly hash = createHash('sha256');
   private readonly states: EntryStates;
@@ -33,11 +33,11 @@ class KeptSum {
 }
 
 /**
- * Tells whether a volume is what a restore makes of its backup. Its tar is another one if the backup has times that the
+ * Whether a volume matches what restoring its backup would produce. The tars differ if the backup has times that the
  * engine can't set.
  *
- * @param open the backup, which is read to its end
- * @param live the tar of the volume
+ * @param open opens the backup, which is read to its end
+ * @param live the volume's tar
  */
 export async function isAsRestored(
   open: () => Promise<Readable>,
@@ -62,7 +62,7 @@ export async function isAsRestored(
   return saved === now.finish();
 }
 
-/** Says of the volumes that are restored which times come back otherwise. */
+/** Reports the restored volumes with times that can't be restored. */
 export function lostTimeItems(
   changes: readonly PlannedChange[],
   contents: ReadonlyMap<string, SourceContent>,

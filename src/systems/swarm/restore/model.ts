@@ -6,12 +6,12 @@ import { policyOf } from '../../../core/restoreChoices';
 import type { Definition, DefinitionKind, SwarmManifest } from '../archive/layout';
 import type { NameMap } from '../archive/portable';
 
-/** What a backup says of itself and of its objects. */
+/** The backup that is restored: its manifest and objects. */
 export interface Source {
   manifest: SwarmManifest;
   definitions: readonly Definition[];
   names: NameMap;
-  /** Contents of volumes by the volume's id. */
+  /** The contents of volumes, by volume ID. */
   contents: ReadonlyMap<string, SourceContent>;
   /** Contents of dumps by the dump's ID. */
   dumps: ReadonlyMap<string, SourceContent>;
@@ -21,13 +21,13 @@ export interface Source {
 
 export interface SourceContent {
   folder: string;
-  /** Hex, of the tar. */
+  /** The tar's checksum, in hex. */
   sha256: string | undefined;
-  /** Of the tar. */
+  /** The tar's size. */
   bytes: number | undefined;
-  /** Why its content is not put back, as the check of the archive found it. */
+  /** Why the content is not restored, as found when the archive was verified. */
   refused?: string;
-  /** Files and folders whose times an engine can't set. */
+  /** The number of files and folders whose times an engine can't set. */
   lostTimes?: number;
 }
 
@@ -38,16 +38,16 @@ export interface TargetNode {
   id: string | undefined;
   role: string;
   labels: Readonly<Record<string, string>>;
-  /** Whether its engine is given, so that volumes can be put there. */
+  /** Whether its engine is connected, so that volumes can be restored on it. */
   reached: boolean;
 }
 
-/** What there is where it shall be restored. */
+/** The current state of the cluster that is restored to. */
 export interface Target {
-  /** A manager was reached: services can be asked for. */
+  /** Whether a manager was reached, so that services can be queried. */
   swarm: boolean;
   swarmId: string | undefined;
-  /** Of the main engine: `inactive` where it is in no swarm. */
+  /** The main engine's swarm state: `inactive` if it is in no swarm. */
   state: string;
   /** Host name and version of the main engine. */
   engine: { name: string; version: string };
@@ -56,37 +56,37 @@ export interface Target {
   nodes: readonly TargetNode[];
   /** Subnets in use, the swarm's ingress included. */
   subnets: readonly { network: string; subnet: string }[];
-  /** The swarm has one at most. */
+  /** A swarm has at most one ingress network. */
   ingress?: { id: string; name: string };
-  /** Who uses a network, by its name; a volume, by its id. For people. */
+  /** The users of each network (by name) and volume (by ID), as text for messages. */
   networkUsers: ReadonlyMap<string, readonly string[]>;
   volumeUsers: ReadonlyMap<string, readonly string[]>;
-  /** Unnamed volumes that tasks use now, by the service's name: an engine deletes them with their containers. */
+  /** The unnamed volumes that tasks use now, by service name. The engine deletes them with their containers. */
   unnamedVolumes?: ReadonlyMap<string, readonly LiveVolume[]>;
-  /** Engines that were given and not reached, for people. */
+  /** The configured engines that were not reached, as text for messages. */
   unreached: readonly string[];
 }
 
-/** A volume of the target, and where a container has it. */
+/** A volume on the target, and the path at which a container mounts it. */
 export interface LiveVolume {
   node: string;
   name: string;
   path: string;
 }
 
-/** What is found out by looking closer. */
+/** Facts about the target that take extra requests to find out. */
 export interface Facts {
-  /** `stored`: no engine has it, and the backup does. */
+  /** `stored`: no engine has the image, but the backup does. */
   images: ReadonlyMap<string, 'found' | 'missing' | 'stored' | 'unknown'>;
   /**
-   * Content of a volume of the target against the backup's, by the target's id. `begun`: an earlier restore made it and
-   * did not finish; `restored`: an earlier restore of this content finished it, and
-   * what is there now differs or was not compared.
+   * How each target volume's content compares with the backup, by its ID on the target. `begun`: an earlier restore
+   * created it and did not finish. `restored`: an earlier restore of this content finished, but the volume now differs
+   * or was not compared.
    */
   contents: ReadonlyMap<string, VolumeState>;
   /** Folders and files that containers mount from their machines, as `node:/path`. */
   paths?: ReadonlyMap<string, 'found' | 'missing'>;
-  /** Files that Compose projects mount, against those of the backup; keys as above. */
+  /** How the files that Compose projects mount compare with the backup, by `node:/path`. */
   files?: ReadonlyMap<string, 'same' | 'differs' | 'missing'>;
 }
 
@@ -104,21 +104,21 @@ export interface PlanInput {
 export type Decision = Pick<PlannedChange, 'action'> &
   Partial<Omit<PlannedChange, 'id' | 'kind' | 'name'>>;
 
-/** A plan in the making: objects are decided in the order in which they are made, so needs come first. */
+/** A plan under construction. Objects are decided in creation order, so dependencies come first. */
 export interface Planning extends PlanInput {
-  /** The target's node for one of the backup's; undefined where there is none. */
+  /** Returns the target node for a node of the backup, if there is one. */
   nodeFor(name: string): TargetNode | undefined;
-  /** Labels of a node of the target once the chosen changes are made. */
+  /** Returns a target node's labels after the chosen changes. */
   labelsOf(node: TargetNode): Readonly<Record<string, string>>;
-  /** The name under which an object of the backup will be there; undefined where it will not be. */
+  /** Returns the name that an object of the backup will have on the target, or undefined if it will not exist. */
   available(kind: DefinitionKind, name: string, node?: string): string | undefined;
-  /** The object of that name on the target. */
+  /** Returns the existing object with this name on the target. */
   live(kind: DefinitionKind, name: string, node?: string): Definition | undefined;
-  /** Whether a name on the target is there already, or given to another object of this restore. */
+  /** Whether a name exists on the target, or is assigned to another object of this restore. */
   taken(kind: DefinitionKind, name: string, node?: string): boolean;
 }
 
-/** Codes of hindrances, of a change that is `cannot` or `conflict`. */
+/** The codes that explain why a change is `cannot` or `conflict`. */
 export const CODES = {
   differs: 'differs',
   payloadMissing: 'payloadMissing',
@@ -142,7 +142,7 @@ export const CODES = {
   otherKind: 'otherKind',
 } as const;
 
-/** What happens to an object of a node that is gone, or whose engine is not connected. @param node that of the target */
+/** Decides on an object whose node is gone, or whose engine is not connected. @param node the target node */
 export function withoutNode(
   definition: Pick<Definition, 'node'>,
   node: TargetNode | undefined,
@@ -154,27 +154,27 @@ export function withoutNode(
   return cannot(CODES.nodeMissing, reason);
 }
 
-/** Whether the person goes on in spite of a hindrance. */
+/** Whether the user has accepted a blocker. */
 export function accepts(choices: RestoreChoices, code: string): boolean {
   return choices.accept?.includes(code) === true;
 }
 
-/** Answers that are a yes. */
+/** Whether the user answered yes. */
 export function answered(choices: RestoreChoices, answer: string): boolean {
   const value = choices.answers?.[answer];
   return value !== undefined && value !== '' && value !== 'false' && value !== 'no';
 }
 
-/** Longest name of a secret or config (swarmkit api/validation). */
+/** The maximum length of a secret's or config's name (swarmkit api/validation). */
 const MAX_NAME = 64;
 
-/** The name of something that can't be changed in place: with a short sum of what it holds. */
+/** Appends a short checksum of the content to a name, for objects that can't be changed in place. */
 export function nameByContent(name: string, content: string): string {
   const sum = createHash('sha256').update(content).digest('hex').slice(0, 8);
   return `${name.slice(0, MAX_NAME - sum.length - 1)}-${sum}`;
 }
 
-/** Names to try for something that is restored beside what is there: `web-restored`, `web-restored-2`, … */
+/** Yields names for an object that is restored next to an existing one: `web-restored`, `web-restored-2`, … */
 export function* otherNames(name: string): Generator<string, never> {
   for (let n = 1; ; n++) {
     const ending = n === 1 ? '-restored' : `-restored-${n}`;
@@ -182,12 +182,12 @@ export function* otherNames(name: string): Generator<string, never> {
   }
 }
 
-/** Tried one after the other before we give up on finding a free name. */
+/** How many names are tried to find a free one. */
 const MAX_TRIES = 100;
 
 /**
- * Something that gets another name than the one in the backup: the person's, or the first free one. One that is there
- * under such a name and is the same was made by an earlier run, and stays.
+ * Decides on an object that gets a new name: the user's, or the first free one. An identical object with such a name
+ * comes from an earlier run, and is kept.
  */
 export function underOtherName(
   definition: Definition,
@@ -209,19 +209,19 @@ export function underOtherName(
   return cannot(CODES.nameTaken, reason);
 }
 
-/** What differs between the kinds that are created, renamed and replaced in the same way. */
+/** The kind-specific rules for objects that are created, renamed and replaced in the same way. */
 interface KindRules {
   /** The object of the same name on the target. */
   live: Definition | undefined;
   differences(live: Definition, isRenamed: boolean): string[];
   create(name: string, isRenamed: boolean): Decision;
-  /** Why the existing object can't be replaced. */
+  /** Returns a decision if the existing object can't be replaced. */
   refusal(live: Definition): Decision | undefined;
-  /** What replacing adds to the decision to create it. */
+  /** Returns the fields to add to the creation decision when the object is replaced. */
   replacing(created: Decision): Partial<Decision>;
 }
 
-/** Creates what is missing, leaves what is the same, and follows the user's choice for what differs. */
+/** Creates a missing object, keeps an identical one, and follows the user's choice for a different one. */
 export function decideBy(definition: Definition, planning: Planning, rules: KindRules): Decision {
   const { id, name } = definition;
   const { live } = rules;
@@ -242,24 +242,24 @@ export function decideBy(definition: Definition, planning: Planning, rules: Kind
   return { ...made, action: 'update', differences, destructive: true, ...rules.replacing(made) };
 }
 
-/** The object can't be restored. */
+/** Returns the decision that an object can't be restored. */
 export function cannot(code: string, reason: string, more?: Partial<Decision>): Decision {
   return { action: 'cannot', code, reason, ...more };
 }
 
-/** The existing object is changed, and something of it is lost. */
+/** Returns the decision to change an existing object destructively. */
 export function overwrite(differences: string[], reason: string): Decision {
   return { action: 'update', differences, destructive: true, reason };
 }
 
-/** What stands in the way of a service or container; what can be accepted is asked. */
+/** A reason not to restore a service or container. The user is asked about acceptable ones. */
 export interface Hindrance {
   code: string;
   reason: string;
   acceptable?: boolean;
 }
 
-/** Creates an object, unless there is a hindrance that the user has not accepted. @param note added if it is created */
+/** Creates an object, unless there is a blocker that the user has not accepted. @param note added if it is created */
 export function createUnless(hindrances: Hindrance[], planning: Planning, note?: string): Decision {
   const stop =
     hindrances.find(({ acceptable }) => acceptable !== true) ??

@@ -10,13 +10,13 @@ import { isSamePath, KEEP_UNNAMED, mountedAt, unnamedOf, type UnnamedVolume } fr
 
 type Input = Pick<PlanInput, 'source' | 'target' | 'choices'>;
 
-/** Label by which an engine knows a volume that it may prune (moby `volume/service`). */
+/** The label that marks a volume as one that the engine may prune (moby `volume/service`). */
 const ANONYMOUS = 'com.docker.volume.anonymous';
 const SLOT = '{{.Task.Slot}}';
 
 /**
- * Gives names to the unnamed volumes of some services, and lets these services mount them. An engine makes a new unnamed
- * volume for each task, so only by a name does the content reach the service.
+ * Gives names to the unnamed volumes of the given services, and makes the services mount them. The engine creates a new
+ * unnamed volume for each task, so restored content reaches a service only through a name.
  */
 export function nameVolumes(input: Input, services: ReadonlySet<string>): Source {
   const { source } = input;
@@ -40,25 +40,28 @@ export function nameVolumes(input: Input, services: ReadonlySet<string>): Source
 
 interface NamedMount {
   path: string;
-  /** As the service names it. */
+  /** The source in the service's mount. */
   source: string;
-  /** Names of the volumes, by their ids. */
+  /** The volumes' new names, by ID. */
   names: Map<string, string>;
 }
 
-/** One name for each path. The tasks of a replicated service have a volume each, so the task's number is part of it. */
+/**
+ * Chooses one name per path. Each task of a replicated service has its own volume, so the name includes the task's
+ * slot.
+ */
 function mountsFor(
   service: string,
   volumes: readonly UnnamedVolume[],
   { choices }: Input,
 ): NamedMount[] {
-  // A service that is created again counts its tasks from 1, whatever their numbers were.
+  // A recreated service numbers its tasks from 1, whatever their slots were.
   const slots = [...new Set(volumes.flatMap(({ slot }) => slot ?? []))].sort((a, b) => a - b);
   return [...new Set(volumes.map(({ path }) => path))].map((path) => {
     const own = volumes.filter((one) => one.path === path);
     const base = nameFor(service, path);
     const [only] = own;
-    // The user's own name for a single volume is the one that is mounted.
+    // If the user renamed a single volume, that name is mounted.
     const isOwnName = own.length === 1 && choices.rename?.[only?.id ?? ''] !== undefined;
     const isPerTask = slots.length > 0 && !isOwnName;
     const names = own.map(
@@ -72,7 +75,7 @@ function mountsFor(
   });
 }
 
-/** `store-data-db` of `/data/db` in `store`. */
+/** Returns `store-data-db` for `/data/db` in the service `store`. */
 function nameFor(service: string, path: string): string {
   const place = path.replace(/[^\w.-]+/g, '-').replace(/^[-.]+|-+$/g, '');
   return `${service}-${place || 'volume'}`.slice(0, 200);
@@ -106,8 +109,8 @@ function withMounts(
 }
 
 /**
- * The constraint that keeps the tasks of a replicated service on the node that has their volumes: elsewhere they would
- * start with empty ones. Undefined where there is no other node, or the service names one itself.
+ * Returns the constraint that keeps a replicated service's tasks on the node with their volumes. On other nodes they
+ * would start with empty ones. Undefined if there is no other node, or the service is already pinned.
  */
 function pinOf(
   service: Definition,
@@ -131,10 +134,10 @@ function pinOf(
 }
 
 /**
- * Services whose unnamed volumes get names. Those of a service that stays as it is stay, too: their content is where it
- * belongs.
+ * Returns the services whose unnamed volumes get names. The volumes of an unchanged service are left alone, because
+ * their content is already in place.
  *
- * @param changes as planned while no volume had got a name
+ * @param changes the plan before any volume was named
  */
 export function servicesToName(input: Input, changes: readonly PlannedChange[]): Set<string> {
   const { source, target, choices } = input;
@@ -159,7 +162,7 @@ export function servicesToName(input: Input, changes: readonly PlannedChange[]):
   return found;
 }
 
-/** The same services, told by the plan that is carried out: only there have their volumes another name. */
+/** Derives the same services from the final plan, in which only their volumes have a new name. */
 export function namedServices(source: Source, changes: readonly PlannedChange[]): Set<string> {
   const named = new Set(changes.flatMap(({ id, target }) => (target === undefined ? [] : id)));
   return new Set(

@@ -27,16 +27,14 @@ import { readTarget, type LiveTarget } from './target';
 import { unnamedOf } from './unnamed';
 import { RestoreJournal, volumeStates } from './volumeState';
 
-/** Seconds that a registry may take. */
 const REGISTRY_TIMEOUT = 10;
-/** Images asked for at a time. */
 const AT_ONCE = 4;
-/** Names that fit into a path (distribution/reference). */
+/** The image names that are safe in a URL path (distribution/reference). */
 const NAME = /^[\w][\w.:/@-]{0,510}$/;
 
 /**
- * Looks for images in the engines' lists, then one by one on every engine, as a list does not know every spelling of a
- * name, then in their registry. Without credentials: what asks for them is missing.
+ * Looks for images in the engines' lists, then one by one on every engine (lists lack some spellings of a name), then
+ * in their registry. No credentials are sent, so an image that needs them counts as missing.
  */
 export async function findImages(
   names: readonly string[],
@@ -56,7 +54,7 @@ export async function findImages(
   return found;
 }
 
-/** `web:latest` of `web`, `web@sha256:…` of `web:1@sha256:…`: as lists have it. */
+/** Normalizes a name as image lists show it: `web` to `web:latest`, and `web:1@sha256:…` to `web@sha256:…`. */
 function plainName(name: string): string {
   const [, path = name, tag, digest] = /^(.*?)(:[\w.-]+)?(@.*)?$/.exec(name) ?? [];
   return path + (digest ?? tag ?? ':latest');
@@ -103,10 +101,10 @@ async function isThere(
 type Request = Parameters<ItemisedAdapter['planChanges']>[0];
 
 /**
- * Works out what a restore would do, object by object, and changes nothing but for a container and an empty image,
- * made and removed again, where a volume is read to be compared.
+ * Plans a restore, object by object. It changes nothing, except for a temporary container and empty image when a volume
+ * is read for comparison.
  *
- * @throws `core.planChanged` when the bytes are not those that were checked; `docker.*`
+ * @throws `core.planChanged` if the backup is not the one that was verified; `docker.*`
  */
 export async function planChanges(
   swarm: SwarmConnections,
@@ -130,7 +128,7 @@ export async function planChanges(
   return { items, changes, safety: safetyOf(changes, input), looks };
 }
 
-/** Plans in two steps, so that only those images and volumes are looked at on which something hangs. */
+/** Plans in two steps, so that only images and volumes that affect the plan are inspected. */
 async function planWith(
   source: Source,
   live: LiveTarget,
@@ -171,14 +169,14 @@ async function planWith(
   return { changes: planObjects(whole), input: whole, looks };
 }
 
-/** The same input, with names for the unnamed volumes that get one when the volumes hold this. */
+/** Returns the input with names for the unnamed volumes that need one, given these content states. */
 function nameWith(input: PlanInput, contents: Facts['contents']): PlanInput {
   if (unnamedOf(input.source).size === 0) return input;
   const changes = planObjects({ ...input, facts: { ...input.facts, contents } });
   return { ...input, source: nameVolumes(input, servicesToName(input, changes)) };
 }
 
-/** Until they have been compared, unnamed volumes that are still there count as unchanged. */
+/** Unnamed volumes that still exist count as unchanged until they have been compared. */
 function unnamedAsSame({ source, target }: PlanInput): Facts['contents'] {
   const ids = [...unnamedOf(source).values()].flat().map(({ id }) => id);
   return new Map(
@@ -186,7 +184,10 @@ function unnamedAsSame({ source, target }: PlanInput): Facts['contents'] {
   );
 }
 
-/** All that is there now and would be another afterwards; the definitions in any case, as they are small. */
+/**
+ * Returns the scope of the safety backup: everything that the restore changes. Definitions are small, and always
+ * included.
+ */
 function safetyOf(changes: readonly PlannedChange[], input: PlanInput): BackupScope {
   const touched = changes.filter((change) => isActive(change) && change.action === 'update');
   const lost = lostVolumes(changes, input.target).map(({ node, name }) => ({
@@ -201,7 +202,7 @@ function safetyOf(changes: readonly PlannedChange[], input: PlanInput): BackupSc
   };
 }
 
-/** What an object is called on the target. */
+/** Returns the selector of a change's object on the target. */
 function scopeOf(change: PlannedChange, input: PlanInput): ItemSelector {
   const { kind, name, id, target } = change;
   if (kind !== 'volume') return { kind, name: target ?? name };

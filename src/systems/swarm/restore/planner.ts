@@ -38,21 +38,21 @@ const DECIDE: Record<DefinitionKind, (definition: Definition, planning: Planning
   container: decideContainer,
 };
 
-/** What can't get another name. */
+/** Whether an object can't be restored under another name. */
 function hasFixedName(definition: Definition): boolean {
   const { kind, value } = definition;
   const isSole = kind === 'swarm' || kind === 'node';
   return isSole || value.ConfigOnly === true || isMountedFile(definition);
 }
 
-/** Works out what happens to each object of a backup, in the order in which they are made; asks nobody. */
+/** Decides how to restore each object of a backup, in creation order. It makes no requests. */
 export function planObjects(input: PlanInput): PlannedChange[] {
   return new Plan(input).changes;
 }
 
 /**
- * The node of the target that stands for one of the backup's: the person's answer, the same name, or the only one. An
- * ID that the backup has no node for is that of a node which had left before: only the very same node stands for it.
+ * Returns the target node for a node of the backup: the user's answer, the node with the same name, or the only node.
+ * An ID without a node in the backup belongs to a node that had already left, and matches only that same node.
  */
 export function nodeOf(
   name: string,
@@ -67,7 +67,7 @@ export function nodeOf(
   return known.size === 1 && known.has(name) ? target.nodes[0] : undefined;
 }
 
-/** Names of the nodes that a backup tells of. */
+/** Returns the names of the nodes that a backup mentions. */
 export function nodesOf({ definitions }: Pick<PlanInput['source'], 'definitions'>): Set<string> {
   return new Set(
     definitions.flatMap(({ kind, name, node }) => (kind === 'node' ? [name] : (node ?? []))),
@@ -92,7 +92,7 @@ class Plan implements Planning {
     this.choices = input.choices;
     this.payloads = input.payloads;
     this.byId = new Map(input.target.definitions.map((one) => [one.id, one]));
-    // Networks take their settings from those that hold nothing else.
+    // Config-only networks come first, because other networks take their settings from them.
     const order = ({ kind, value }: Definition) =>
       DEFINITION_KINDS.indexOf(kind) - (value.ConfigOnly === true ? 0.5 : 0);
     const { definitions, names } = input.source;
@@ -132,7 +132,7 @@ class Plan implements Planning {
     if (this.live(kind, name, node) !== undefined) return true;
     const isPlaced = (one: Definition) =>
       node === undefined || this.nodeFor(one.node ?? '')?.name === node;
-    // Names of objects that are still to be decided belong to them.
+    // The names of objects that are still undecided are reserved for them.
     return this.source.definitions.some(
       (one) =>
         one.kind === kind &&
@@ -141,7 +141,7 @@ class Plan implements Planning {
     );
   }
 
-  /** What two objects of the backup can't both be: a volume of one name on one node, or the settings of one node. */
+  /** Prevents two objects of the backup from becoming the same one: a volume with one name on one node, or one node. */
   private withoutTwin(definition: Definition, change: PlannedChange): PlannedChange {
     const { kind, node } = definition;
     if (!isActive(change) || (kind !== 'volume' && kind !== 'node')) return change;

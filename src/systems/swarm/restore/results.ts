@@ -13,7 +13,7 @@ import { poll } from './work';
 import { isUnnamed } from '../unnamedVolumes';
 import { isMounted, mountText, NOBODY } from './unnamed';
 
-/** What became of each chosen change, as it becomes known. */
+/** Collects the result of each chosen change. */
 export class Results {
   private readonly found = new Map<string, ChangeResult>();
   private readonly chosen: readonly PlannedChange[];
@@ -23,7 +23,7 @@ export class Results {
     for (const change of this.chosen) if (!isActive(change)) this.set(untouched(change));
   }
 
-  /** How many are known. */
+  /** The number of results so far. */
   get count(): number {
     return this.found.size;
   }
@@ -36,7 +36,7 @@ export class Results {
     return this.found.get(id)?.result === 'done';
   }
 
-  /** Why a change was not done; undefined where it was, or is still to be. */
+  /** Returns why a change was not applied. Undefined if it was applied or is still pending. */
   failure(id: string): string | undefined {
     const found = this.found.get(id);
     const isMissing = found?.result === 'failed' || found?.result === 'notReached';
@@ -51,19 +51,19 @@ export class Results {
     this.set({ id, result: 'failed', message });
   }
 
-  /** Says nothing where something is known already. */
+  /** Marks a change as not reached, unless it already has a result. */
   notReached(id: string, message: string): void {
     if (!this.has(id)) this.set({ id, result: 'notReached', message });
   }
 
-  /** Says more of a change that is done. */
+  /** Appends to the message of a change's result. */
   add(id: string, more: string): void {
     const found = this.found.get(id);
     if (found !== undefined)
       this.set({ ...found, message: `${found.message ?? ''} ${more}`.trim() });
   }
 
-  /** All that is still to be was not reached. */
+  /** Marks all pending changes as not reached. */
   rest(message: string): void {
     for (const { id } of this.chosen) this.notReached(id, message);
   }
@@ -72,7 +72,7 @@ export class Results {
     return [...this.found.values()].flatMap(({ id, result }) => (result === 'done' ? [id] : []));
   }
 
-  /** In the order of the plan. */
+  /** Returns all results in the order of the plan. */
   all(): ChangeResult[] {
     this.rest('It was not in the backup.');
     return this.chosen.flatMap(({ id }) => this.found.get(id) ?? []);
@@ -83,7 +83,7 @@ export class Results {
   }
 }
 
-/** What is said of a change that has nothing to do, or can't be made. */
+/** Returns the result for a change that needs nothing done, or can't be applied. */
 export function untouched({ id, action, reason }: PlannedChange): ChangeResult {
   if (action === 'cannot') {
     return { id, result: 'notReached', ...defined({ message: reason }) };
@@ -96,8 +96,8 @@ export function untouched({ id, action, reason }: PlannedChange): ChangeResult {
 }
 
 /**
- * Plans once more on what is there now: what was done has nothing left to be done. What has is a failure, and where it
- * differs is told.
+ * Plans again against the current state. An applied change that is still needed is marked as failed, with its
+ * differences.
  */
 export function checkApplied(
   input: Omit<PlanInput, 'facts'>,
@@ -109,7 +109,7 @@ export function checkApplied(
     const definition = input.source.definitions.find((one) => one.id === id);
     if (kind !== 'volume' || definition === undefined) continue;
     const node = nodeOf(definition.node ?? '', input)?.name ?? '';
-    // The engine has taken all of it; that it differs again when a service writes is not for us to judge.
+    // The engine has accepted the whole content. Later writes by a service are not a failure of the restore.
     contents.set(definitionId('volume', target ?? name, node), 'same');
   }
   const now = planObjects({ ...input, facts: { images: new Map(), contents } });
@@ -121,16 +121,16 @@ export function checkApplied(
   }
 }
 
-/** Seconds that services have to start before a restore ends. */
+/** The time that services get to start before the restore ends. */
 const START_SECONDS = 30;
 
-/** How many tasks run, and should. */
+/** The numbers of running and desired tasks. */
 interface Running {
   running: number;
   desired: number;
 }
 
-/** Says of each restored service that can start how many of its tasks run, after a short while. */
+/** Waits briefly, then adds the number of running tasks to the result of each restored service that can start. */
 export async function tellRunning(
   { manager }: ReachedEngines,
   active: readonly PlannedChange[],
@@ -161,7 +161,7 @@ export async function tellRunning(
   }
 }
 
-/** Waits a short while until services run, and tells how many tasks do. Engines before API 1.41 do not say. */
+/** Waits briefly for services to run, and returns their task counts. Engines before API 1.41 do not report them. */
 async function waitForServices(
   manager: DockerEngine,
   names: readonly string[],

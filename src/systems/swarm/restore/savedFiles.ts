@@ -7,29 +7,29 @@ import { EntryStates, type EntryState } from '../../shared/tar/entryStates';
 import { walkSwarmArchive } from '../archive/walkArchive';
 import { refuseOther, sourceOf } from './source';
 
-/** What is chosen of one volume, as the backup has it. Paths are bytes, one character each. */
+/** The chosen files of one volume, as stored in the backup. Paths have one character per byte. */
 export interface SavedFiles {
   /** Chosen files and folders, and the folders above them, in the order of the tar. */
   files: Map<string, EntryState>;
-  /** Files that were not chosen, and are the first names of chosen ones. */
+  /** Files that were not chosen, but that chosen hard links point to. */
   origins: Map<string, EntryState>;
 }
 
-/** Devices are judged one by one. */
+/** Allows devices in the archive, because the plan decides on each one separately. */
 export const PICKED = { ...DEFAULT_LIMITS, devices: true };
 
-/** The id of a file or folder of a volume: its path, as `ls` prints it. */
+/** Returns the ID of a file or folder in a volume: its path as `ls` prints it. */
 export function fileId(volume: string, path: string, isFolder: boolean): string {
   return `${volume}/${pathName(Buffer.from(path, 'latin1'))}${isFolder && path !== '' ? '/' : ''}`;
 }
 
 /** Which files of a volume are chosen by their paths. */
 export class FileSelection {
-  /** Paths without their last slash; true for those that only a folder can have. */
+  /** The paths without a trailing slash. The value is true if the path matches only a folder. */
   readonly paths = new Map<string, boolean>();
   private readonly above = new Set<string>();
 
-  /** @param volume its id */
+  /** @param volume the volume's ID */
   constructor(volume: string, only: readonly ItemSelector[] = []) {
     for (const { kind, name } of only) {
       const id = `${kind}/${name}`;
@@ -51,7 +51,7 @@ export class FileSelection {
   }
 }
 
-/** `a/b` and `a` of `a/b/c`. */
+/** Returns `a/b` and `a` for `a/b/c`. */
 export function foldersAbove(path: string): string[] {
   const found: string[] = [];
   for (let at = path.lastIndexOf('/'); at > 0; at = path.lastIndexOf('/', at - 1)) {
@@ -61,10 +61,10 @@ export function foldersAbove(path: string): string[] {
 }
 
 /**
- * Reads what a backup says of the chosen files, by the ids of their volumes. It reads the backup to its end; a second time
- * if the first name of a hard-linked file was not chosen.
+ * Reads the states of the chosen files from a backup, by volume ID. It reads the whole backup, and a second time if a
+ * chosen hard link points to a file that was not chosen.
  *
- * @throws errors of area `snapshot`; `core.planChanged`
+ * @throws `snapshot.*`, `core.planChanged`
  */
 export async function readSavedFiles(
   open: () => Promise<Readable>,

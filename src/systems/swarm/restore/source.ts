@@ -8,9 +8,9 @@ import { isInMemory } from './decideVolume';
 import type { Source, SourceContent } from './model';
 
 /**
- * What a backup says of its objects, held against what the check found.
+ * Builds the restore source from the archive's head and its verification report.
  *
- * @throws `core.planChanged` when the bytes are others than those that were checked
+ * @throws `core.planChanged` if the backup is not the one that was verified
  */
 export function sourceOf(head: SwarmHead, { facts }: SnapshotReport): Source {
   if (head.sha256 !== facts['headSha256']) {
@@ -22,10 +22,10 @@ export function sourceOf(head: SwarmHead, { facts }: SnapshotReport): Source {
   const sums = new Map(lines(facts['contents']).map(parseSum));
   const refused = lines(facts['refused']);
   const refusedOf = (folder: string) =>
-    // Before the folder stands why: "snapshot.incomplete: dumps/shop_db/dump is not whole".
+    // Each line has the code before the folder: "snapshot.incomplete: dumps/shop_db/dump is not whole".
     refused.find((line) => line.includes(`: ${folder} `));
   const lostTimes = new Map(lines(facts['lostTimes']).map(parseCount));
-  // What is put into memory is gone before a container sees it.
+  // Content written to an in-memory volume is lost before a container sees it.
   const inMemory = new Set(definitions.flatMap((one) => (isInMemory(one) ? one.id : [])));
   const kept = manifest.volumes.filter(({ id }) => !inMemory.has(id));
   const contentOf = ({ id, folder }: { id: string; folder: string }): [string, SourceContent] => {
@@ -42,7 +42,7 @@ export function sourceOf(head: SwarmHead, { facts }: SnapshotReport): Source {
 }
 
 /**
- * Compares a volume's content that has been read with the one that was checked.
+ * Throws if a volume's content is not the one that was verified.
  *
  * @throws `core.planChanged`
  */
@@ -61,13 +61,13 @@ function lines(fact: SnapshotReport['facts'][string] | undefined): string[] {
   return Array.isArray(fact) ? fact : [];
 }
 
-/** `<count> <folder>`, as the check tells it. */
+/** Parses `<count> <folder>` from the verification report. */
 function parseCount(line: string): [string, number] {
   const [count = '', ...folder] = line.split(' ');
   return [folder.join(' '), Number(count)];
 }
 
-/** `<sha256> <bytes> <folder>`, as the check tells it. */
+/** Parses `<sha256> <bytes> <folder>` from the verification report. */
 function parseSum(line: string): [string, { sha256: string; bytes: number }] {
   const [sha256 = '', bytes = '', ...folder] = line.split(' ');
   return [folder.join(' '), { sha256, bytes: Number(bytes) }];

@@ -16,14 +16,14 @@ import { listTasks } from '../volumes';
 import type { LiveTarget } from './target';
 import { poll } from './work';
 
-/** Milliseconds that starting a service may take, also after a cancel. */
+/** The time limit for starting a service, which also runs after a cancel. */
 const START_MS = 60_000;
-/** States of containers that ran and will not run again. */
+/** The states of containers that are not running and will not run again. */
 const ENDED = new Set(['created', 'exited', 'dead']);
 
 /**
- * The services that a restore stops while it replaces what they use. Each is in a journal before it is stopped, so that
- * the next run starts it again if this one is killed.
+ * The services that a restore stops while it replaces what they use. Each is recorded in a journal first, so that the
+ * next run restarts it if this one is killed.
  */
 export class StoppedServices {
   readonly #stopped = new Map<string, { entry: HeldEntry; manager: DockerEngine }>();
@@ -39,9 +39,9 @@ export class StoppedServices {
   }
 
   /**
-   * Scales services to zero and waits until their tasks are to end.
+   * Scales services to zero, and waits until their tasks are marked for shutdown.
    *
-   * @throws `core.planChanged` when one has gone; `swarm.busy` when another run has stopped it
+   * @throws `core.planChanged` if a service is gone; `swarm.busy` if another run has stopped it
    */
   async stop(names: readonly string[], { target, reached }: LiveTarget): Promise<void> {
     const { signal, log, progress } = this.context;
@@ -71,7 +71,9 @@ export class StoppedServices {
     }
   }
 
-  /** Waits until no container has a volume any more. Ended ones count for an engine, too: those of tasks are removed. */
+  /**
+   * Waits until no container uses a volume. The engine also counts exited containers, so those of tasks are deleted.
+   */
   async free({ engine }: NodeEngine, volume: string): Promise<void> {
     const { signal } = this.context;
     const filters = JSON.stringify({ volume: [volume] });
@@ -86,7 +88,7 @@ export class StoppedServices {
         const isTask = Labels?.['com.docker.swarm.task.id'] !== undefined;
         if (!isTask || !ENDED.has(State ?? '')) continue;
         await remove(engine, `/containers/${Id}`).catch((error: unknown) => {
-          // The engine is just removing it.
+          // The engine is already deleting the container.
           if (!isStatus(error, 409)) throw error;
         });
       }
@@ -95,7 +97,7 @@ export class StoppedServices {
     await this.#wait(isFree, `the containers that use volume ${volume}`);
   }
 
-  /** Starts a service again, with as many tasks as before; one that was updated meanwhile stays as it is. */
+  /** Restarts a service with its previous number of tasks. A service that was updated meanwhile is not changed. */
   async start(name: string): Promise<void> {
     const stopped = this.#stopped.get(name);
     const journal = this.#journal;
@@ -107,7 +109,7 @@ export class StoppedServices {
     this.context.log.info(`Service ${name} was started again.`);
   }
 
-  /** Starts all that are still stopped. What fails now is left to the next run. */
+  /** Restarts all services that are still stopped. Failures are left to the next run. */
   async close(): Promise<void> {
     for (const name of this.names) {
       await this.start(name).catch((error: unknown) => {

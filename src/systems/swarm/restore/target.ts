@@ -11,14 +11,14 @@ import { labelsIn } from './decideSwarm';
 import type { LiveVolume, Target, TargetNode } from './model';
 import { subnetsOf } from './decideNetwork';
 
-/** The target as it was found, and the engine of each node that is reached. */
+/** The target's current state, and the engine of each reachable node. */
 export interface LiveTarget {
   target: Target;
   reached: ReachedEngines;
   engines: ReadonlyMap<string, NodeEngine>;
 }
 
-/** Reads what there is where it shall be restored. */
+/** Reads the current state of the cluster that is restored to. */
 export async function readTarget(
   reached: ReachedEngines,
   { signal }: Pick<RunContext, 'signal'>,
@@ -77,7 +77,7 @@ function nodesOf(
     }));
 }
 
-/** Engines in no swarm are nodes of their own. */
+/** Without a swarm, each engine counts as a node. */
 function ownNodes({ all }: ReachedEngines): TargetNode[] {
   return all.map(({ node }) => ({
     name: node,
@@ -98,12 +98,12 @@ interface Use {
   user: string;
   network?: string;
   volume?: string;
-  /** Of a running task: a volume that goes with it. */
+  /** For a running task: its service, and an unnamed volume that is deleted with the task. */
   service?: string | undefined;
   unnamed?: LiveVolume;
 }
 
-/** Services that name a network, running or not: it can't be removed under them. */
+/** Lists the networks that services use, running or not. Such a network can't be deleted. */
 function serviceUsers(definitions: readonly Definition[]): Use[] {
   const networks = new Map(
     definitions.flatMap(({ kind, name, value }) =>
@@ -121,7 +121,10 @@ function serviceUsers(definitions: readonly Definition[]): Use[] {
   });
 }
 
-/** Containers that use a network or have a volume, stopped ones included: an engine counts them, too. */
+/**
+ * Lists the networks and volumes that containers use. Stopped containers are included, because the engine counts them
+ * too.
+ */
 async function usersOn(node: string, { engine }: NodeEngine, signal: AbortSignal): Promise<Use[]> {
   const request = { purpose: 'list its containers', query: { all: 1 }, signal };
   const containers = await engine.json('/containers/json', request, containersSchema);

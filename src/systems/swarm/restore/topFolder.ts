@@ -7,37 +7,37 @@ const PREFIX = 345;
 const DOT = 0x2e;
 const SLASH = 0x2f;
 const EXTENSIONS = new Set(['x', 'g', 'L', 'K']);
-/** Records that name the entry, and the one that names what a hard link leads to. */
+/** The pax records that contain the entry's path. */
 const PATHS = new Set(['path', 'GNU.sparse.name']);
 
 /**
- * Moves the entries of a volume's tar from `./…` to `v/…`, for a container that has the volume at `/v` and takes the
- * tar at `/`. An engine that is given it at `/v` leaves out what the tar says of the volume's own folder, refuses
- * symbolic links that lead out of it, and loses the set-uid bit of hard links (moby pkg/archive Unpack,
- * handleLChmod). Both names have the same length: only bytes in headers change, and contents are not copied.
+ * Renames the entries of a volume's tar from `./…` to `v/…`, so that it can be extracted at `/` in a container that
+ * mounts the volume at `/v`. If it is extracted at `/v`, the engine ignores the entry for the volume's own folder,
+ * rejects symbolic links that point outside it, and loses the set-uid bit of hard links (moby pkg/archive Unpack,
+ * handleLChmod). Both names have the same length, so only header bytes change and contents are not copied.
  *
- * Takes only tars that have passed `TarReader`.
+ * Accepts only tars that have passed `TarReader`.
  */
 export class TopFolderRenamer {
   private block = Buffer.allocUnsafe(BLOCK);
   private fill = 0;
-  /** Extended headers with their contents, held until the entry they belong to says what it is. */
+  /** Extended headers with their bodies, buffered until the type of their entry is known. */
   private held: { block: Buffer; type: string; body: Buffer }[] = [];
-  /** Bytes of a content and its padding that pass as they are. */
+  /** The remaining bytes of content and padding, which pass through unchanged. */
   private passing = 0;
-  /** Bytes of an extended header's content still to come. */
+  /** The remaining bytes of an extended header's body. */
   private extension = 0;
   private sparse = false;
-  /** Size that an extended header gives, for what does not fit into the field. */
+  /** The size from an extended header, for sizes that do not fit in the field. */
   private paxSize: number | undefined;
 
-  /** @param letter of the mount: one ASCII letter */
+  /** @param letter the name of the mount point: one ASCII letter */
   constructor(
     private readonly letter: string,
     private readonly what: string,
   ) {}
 
-  /** The bytes to pass on for these. The argument is not changed; parts of it are passed on as they are. */
+  /** Returns the output for a chunk. The chunk is not modified, and the output may include slices of it. */
   push(chunk: Buffer): Buffer[] {
     const out: Buffer[] = [];
     for (let at = 0; at < chunk.length;) {
@@ -67,7 +67,7 @@ export class TopFolderRenamer {
     this.block = Buffer.allocUnsafe(BLOCK);
     this.fill = 0;
     if (this.sparse) {
-      // More of a sparse file's map; the last one says so.
+      // A continuation block of a sparse file's map. Its flag shows whether another follows.
       this.sparse = block[504] === 1;
       out.push(block);
       return;
@@ -119,7 +119,7 @@ export class TopFolderRenamer {
     }
     this.held = [];
     const isUstar = block.toString('latin1', 257, 263) === 'ustar\0';
-    // Where an extended header names it, the field is for old readers only.
+    // If an extended header has the name, this field is only for old readers.
     if (!named) this.move(block, isUstar && block[PREFIX] !== 0 ? PREFIX : NAME);
     if (isHardLink && !linked) this.move(block, LINK_NAME);
     sign(block);
@@ -138,7 +138,7 @@ export class TopFolderRenamer {
   }
 }
 
-/** Records of a pax header: where their values begin and end. */
+/** Yields the records of a pax header, with the offsets of their values. */
 function* records(
   block: Buffer,
   body: Buffer,

@@ -7,12 +7,12 @@ import { isActive } from '../../../core/restoreChoices';
 import { isUnnamed } from '../unnamedVolumes';
 import { CODES } from './model';
 
-/** Answer with which unnamed volumes are restored under their old names, though no service mounts them. */
+/** The answer that restores unnamed volumes under their old names, even though no service mounts them. */
 export const KEEP_UNNAMED = 'keepUnnamed';
 
 /** An unnamed volume of a backup, and the service that used it. */
 export interface UnnamedVolume extends MountedBy {
-  /** Of the volume. */
+  /** The volume's ID. */
   id: string;
   node: string;
 }
@@ -28,41 +28,40 @@ export function unnamedOf({ manifest }: Pick<Source, 'manifest'>): Map<string, U
   return found;
 }
 
-/** Who used a volume that still has no name in this plan; undefined for all other volumes. */
+/** Returns the service that used a volume that is still unnamed in this plan. Undefined for all other volumes. */
 export function userOfUnnamed(source: Source, definition: Definition): MountedBy | undefined {
   if (hasNewName(definition)) return undefined;
   return source.manifest.volumes.find(({ id }) => id === definition.id)?.mountedBy;
 }
 
-/** The name of an object in the backup. An unnamed volume may have got another one since. */
+/** Returns an object's name in the backup. An unnamed volume may have been given another since. */
 export function nameInBackup({ id, kind, name, node }: Definition): string {
   return kind === 'volume' && node !== undefined
     ? id.slice(definitionId('volume', '', node).length)
     : name;
 }
 
-/** Whether an unnamed volume has got a name, under which its service will mount it. */
+/** Whether an unnamed volume has been given a name, by which its service will mount it. */
 export function hasNewName(definition: Definition): boolean {
   return nameInBackup(definition) !== definition.name;
 }
 
-/** The mounts in a service's definition. */
 export function mountsOf(service: Pick<Definition, 'value'>) {
   return listAt(service.value, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Mounts');
 }
 
-/** What a service mounts at a path; undefined where that is nothing, or has no name. */
+/** Returns the source that a service mounts at a path. Undefined if there is no mount, or it has no name. */
 export function mountedAt(service: Definition, path: string): string | undefined {
   const mount = mountsOf(service).find((one) => isSamePath(textAt(one, 'Target'), path));
   return textAt(mount, 'Source') || undefined;
 }
 
-/** `/data/` is `/data`. */
+/** Compares paths, ignoring trailing slashes. */
 export function isSamePath(one: string | undefined, other: string): boolean {
   return one !== undefined && one.replace(/\/+$/, '') === other.replace(/\/+$/, '');
 }
 
-/** Whether a service mounts a volume by this very name. */
+/** Whether any service mounts a volume by exactly this name. */
 export function isMounted(definitions: readonly Definition[], volume: string): boolean {
   return definitions.some(
     (one) =>
@@ -70,7 +69,7 @@ export function isMounted(definitions: readonly Definition[], volume: string): b
   );
 }
 
-/** Who mounts a restored volume that had no name. */
+/** Describes which service mounts a restored volume that had no name. */
 export function mountText(
   { service, path }: MountedBy,
   isRestored: boolean,
@@ -84,7 +83,7 @@ export function mountText(
 export const NOBODY =
   'It has no name, and the backup does not show which service used it: no service will mount it.';
 
-/** Adds to the change of an unnamed volume what its service does with it. To be called when all changes are known. */
+/** Adds to an unnamed volume's change how its service will use it. Call it when all changes are decided. */
 export function withUnnamedNote(
   change: PlannedChange,
   definition: Definition,

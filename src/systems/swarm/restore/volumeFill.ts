@@ -26,25 +26,25 @@ import type { Work } from './work';
 
 export interface VolumeWork extends Pick<Work, 'change' | 'definition' | 'context'> {
   names: NameMap;
-  /** Where it goes. */
+  /** The target engine. */
   on: NodeEngine;
   content: SourceContent | undefined;
   journal: RestoreJournal;
   helpers: RunHelpers;
 }
 
-/** Milliseconds that an engine may take to make a volume. */
+/** The time that an engine gets to create a volume. */
 const CREATE_MS = 60_000;
-/** Seconds that an engine may take to put away what it was given last, once the stream has ended. */
+/** The time that an engine gets to finish writing after the stream has ended. */
 const SETTLE_SECONDS = 600;
 
 const pathOf = (name: string): string => `/volumes/${encodeURIComponent(name)}`;
 
 /**
- * Makes a volume that is to be filled, or makes way for it: what is there is removed where the plan says so, and where
- * an earlier run left half of it.
+ * Creates a volume to restore into. An existing one is deleted first if the plan says so, or if an earlier run left it
+ * incomplete.
  *
- * @param made told as soon as it was made here: from then on it is ours to remove again
+ * @param onCreated called as soon as this run has created the volume, and so may delete it again
  */
 export async function makeVolume(
   { change, definition, names, on, content, journal, context: { signal } }: VolumeWork,
@@ -71,7 +71,7 @@ export async function makeVolume(
   const identity = randomUUID();
   const begun = { node: on.node, volume: name, identity, state: 'begun' } as const;
   signal.throwIfAborted();
-  // Before it is made: after a crash in between, what is there is known to be ours.
+  // Record it first, so that after a crash the volume is recognized as ours.
   if (content?.sha256 !== undefined) {
     await journal.write(engineId(on), { ...begun, sha256: content.sha256 });
   }
@@ -79,10 +79,10 @@ export async function makeVolume(
     method: 'POST',
     body: { ...body, Labels: { ...objectAt(body, 'Labels'), [RESTORED_LABEL]: identity } },
     purpose: `create the volume ${name}`,
-    // Not cut short: whether it was made would not be known.
+    // Not cancellable, because it would then be unknown whether the volume was created.
     signal: AbortSignal.timeout(CREATE_MS),
   });
-  // An engine answers alike when somebody else has made one of that name meanwhile.
+  // The engine gives the same response if someone else has created a volume with this name meanwhile.
   if ((await identityOf(engine, name, AbortSignal.timeout(CREATE_MS))) !== identity) {
     throw changed(change);
   }
@@ -97,8 +97,8 @@ function changed({ name, action }: PlannedChange): Error {
 }
 
 /**
- * Takes the content of one volume. It never fails the walk through the archive: what goes wrong is told at its end, and
- * others go on.
+ * Restores the content of one volume. It never fails the archive walk: errors are reported at its end, and other
+ * volumes continue.
  */
 export class VolumeFill implements ContentSink {
   private readonly renamer: TopFolderRenamer;
@@ -107,21 +107,21 @@ export class VolumeFill implements ContentSink {
   private sending: Promise<unknown> = Promise.resolve();
   private failure: unknown;
   private isMade = false;
-  /** Called when there is room in the body, or nobody takes it any more. */
+  /** Called when the body has room again, or has been closed. */
   private goOn = (): void => undefined;
 
-  /** @param told gets the outcome: undefined when all went well */
+  /** @param onDone receives the error, or undefined on success */
   constructor(
     private readonly work: VolumeWork,
     private readonly told: (failure: unknown) => void,
   ) {
     this.renamer = new TopFolderRenamer(MOUNT, `The content of ${work.change.id}`);
-    // Told by the one who sends it.
+    // The request that sends the body reports the error.
     this.body.on('error', () => undefined);
     for (const event of ['drain', 'close']) this.body.on(event, () => this.goOn());
   }
 
-  /** Makes the volume and begins to send. */
+  /** Creates the volume and starts sending. */
   async begin(): Promise<this> {
     try {
       await makeVolume(this.work, () => (this.isMade = true));
@@ -166,7 +166,7 @@ export class VolumeFill implements ContentSink {
     }
   }
 
-  /** What was made for this and is not whole goes away again; the next run begins anew. */
+  /** Deletes the incomplete volume if this run created it, so that the next run starts over. */
   async abort(error: Error): Promise<void> {
     this.failure ??= error;
     this.stop.abort();
@@ -180,7 +180,7 @@ export class VolumeFill implements ContentSink {
         await journal.forget(engineId(on), name);
       }
     } catch (left) {
-      // The journal knows that it is not whole: the next run removes it.
+      // The journal marks the volume as incomplete, so the next run deletes it.
       context.log.warn(
         `The volume ${name} is incomplete and could not be removed: ${String(left)}`,
       );
@@ -204,8 +204,8 @@ export class VolumeFill implements ContentSink {
 }
 
 /**
- * Small files come as thousands of headers. Waiting one by one in the body's buffer they would outlive the young
- * generation and fill the memory until the next full collection.
+ * Joins the parts into one buffer. Small files produce thousands of headers. Queued separately in the body, they would
+ * outlive V8's young generation and fill the memory until the next full collection.
  */
 function joined(chunk: Buffer, parts: Buffer[]): Buffer | undefined {
   if (parts.length < 2) return parts[0];
@@ -217,7 +217,7 @@ function joined(chunk: Buffer, parts: Buffer[]): Buffer | undefined {
   return all;
 }
 
-/** What was done with a volume, for people. */
+/** Returns the result message for a restored volume. */
 export function filledMessage({ code, action }: PlannedChange): string {
   if (code === CODES.volumeInUse)
     return 'Its content was restored. Files that are not in the backup stayed.';

@@ -23,36 +23,36 @@ import type { Work } from './work';
 
 const recordSchema = z.object({
   version: z.literal(2),
-  /** For people who look into the file. */
+  /** Only for people who read the file. */
   node: z.string(),
   volume: z.string(),
-  /** Another volume of the same name has another. */
+  /** Distinguishes the volume from others with the same name. */
   identity: z.string(),
-  /** `begun`: what is in it may be half of it. */
+  /** `begun`: the content may be incomplete. */
   state: z.enum(['begun', 'done']),
-  /** Of the content that is put in, or was. */
+  /** The checksum of the restored content. */
   sha256: z.string(),
 });
 type VolumeRecord = z.infer<typeof recordSchema>;
 
 /**
- * What restores have done with volumes, a file each: labels of a volume can't be changed once it is there, and its
- * content does not tell whether it is whole. A record counts only for the very volume it was written for.
+ * Records the progress of volume restores, in one file per volume. A volume's labels can't be changed after creation,
+ * and its content does not show whether it is complete. A record applies only to the exact volume it was written for.
  */
 export class RestoreJournal {
   private readonly folder: string;
 
-  /** @param state folder of this user's state */
+  /** @param state the user's state folder */
   constructor(state: string) {
     this.folder = join(state, 'swarm-restores');
   }
 
-  /** @param engine id of the engine, as it tells it */
+  /** @param engine the ID that the engine reports */
   async read(engine: string, volume: string): Promise<VolumeRecord | undefined> {
     try {
       return recordSchema.parse(JSON.parse(await readText(this.file(engine, volume))));
     } catch {
-      // None, or one that was not written by us: nothing is known.
+      // The file is missing or not ours, so nothing is known.
       return undefined;
     }
   }
@@ -73,16 +73,16 @@ export class RestoreJournal {
   }
 }
 
-/** Bytes of volumes that are read to compare them, when the person says nothing. */
+/** The default limit on the volume bytes that are read for comparison. */
 const COMPARE_BYTES = 2 ** 30;
-/** Milliseconds for which a comparison serves plans with other choices: what uses a volume goes on writing. */
+/** How long a comparison is reused for plans with other choices. It is short because volumes keep being written to. */
 const FRESH = 60_000;
-/** A tar that is longer holds more than one folder. */
+/** A longer tar contains more than one folder. */
 const EMPTY_BYTES = 64 << 10;
 
 const volumeSchema = labelledSchema.extend({ CreatedAt: z.string().nullish() });
 
-/** What tells a volume from another one of the same name: what we gave it, or as much as the engine knows. */
+/** Returns what distinguishes a volume from others of the same name: our label, or else its creation time. */
 export async function identityOf(
   engine: DockerEngine,
   volume: string,
@@ -97,31 +97,31 @@ export async function identityOf(
   return Labels?.[RESTORED_LABEL] ?? CreatedAt ?? '';
 }
 
-/** An engine's own id; its host name where it has none. */
+/** Returns an engine's ID, or its host name if it has none. */
 export function engineId({ info, node }: NodeEngine): string {
   return typeof info['ID'] === 'string' && info['ID'] !== '' ? info['ID'] : node;
 }
 
 interface Comparison extends Pick<Work, 'source' | 'live' | 'choices'> {
-  /** The backup, for volumes that can't be compared by their sums. */
+  /** Opens the backup, for volumes that can't be compared by checksum. */
   open: () => Promise<Readable>;
   journal: RestoreJournal;
   helpers: RunHelpers;
   looks?: Looks | undefined;
 }
 
-/** What volumes hold by the target's id, and what was read to know it. */
+/** The state of each volume by its ID on the target, and the comparisons that can be reused. */
 export interface Compared {
   states: Map<string, VolumeState>;
   looks: Looks;
 }
 
 /**
- * Finds out what the volumes hold that are there already by reading them, up to a limit, and comparing their sums.
- * Answer `compareVolumes`: `all` reads them whatever their size, `none` reads none. The journal only adds why a volume
- * differs: what a restore has put in may be gone or changed by now.
+ * Compares existing volumes with the backup by reading them, up to a size limit. The answer `compareVolumes` overrides
+ * the limit: `all` reads every volume, and `none` reads none. The journal only explains why a volume differs, because
+ * restored content may have changed since.
  *
- * @param looks of a plan before: what is fresh there is not read again
+ * @param looks the comparisons of an earlier plan; recent ones are not repeated
  */
 export async function volumeStates(
   changes: readonly PlannedChange[],
@@ -157,14 +157,16 @@ export async function volumeStates(
       const found = known ?? (await compare(engine, wanted, content, { helpers, open }, context));
       const isTold = found === 'differs' || found === 'unknown' || recorded === 'begun';
       states.set(there, found !== 'same' && isTold ? (recorded ?? found) : found);
-      // As old as the reading: many plans in a row do not keep it fresh.
+      // Keep the time of the original read, so that repeated plans do not keep the result fresh.
       looks[key] = known === undefined ? { found, at } : (before[key] ?? { found, at });
     }
   }
   return { states, looks };
 }
 
-/** Names under which what is there decides: with a name of its own, nothing hangs on what has the old one. */
+/**
+ * Lists the names whose existing volumes affect the decision. With an explicit new name, the old name does not matter.
+ */
 function namesToLookAt(
   { id, name, target }: { id: string; name: string; target: string | undefined },
   choices: RestoreChoices,
@@ -181,7 +183,7 @@ function namesToLookAt(
 
 const COMPARED = ['same', 'differs', 'empty'] as const;
 
-/** What was found a short while ago. */
+/** Returns the result of a recent comparison, if there is one. */
 function freshState(look: Looks[string] | undefined, { clock }: RunContext) {
   if (look === undefined || Math.abs(clock.now().getTime() - look.at) > FRESH) return undefined;
   return COMPARED.find((state) => state === look.found);
@@ -226,7 +228,7 @@ async function compare(
   }
 }
 
-/** @throws `snapshot.truncated` where a tar was cut before it told of a file */
+/** @throws `snapshot.truncated` if the tar is cut off before its first file */
 export async function stateOf(
   body: Readable,
   volume: string,
@@ -238,7 +240,7 @@ export async function stateOf(
   let bytes = 0;
   for await (const chunk of body as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    // More than the backup has is something else, whatever follows.
+    // A tar that is larger than the backup's differs, whatever follows.
     if (bytes > Math.max(expected, EMPTY_BYTES)) {
       body.destroy();
       return 'differs';
@@ -250,7 +252,7 @@ export async function stateOf(
   if (hash.digest('hex') === sha256) return 'same';
   const { files, links, special, directories } = tar.counts;
   if (files + links + special > 0 || directories > 1) return 'differs';
-  // An engine that dies ends its answer like one that is whole.
+  // If the engine dies, its response ends just like a complete one.
   tar.finish();
   return 'empty';
 }

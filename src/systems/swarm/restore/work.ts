@@ -7,26 +7,25 @@ import type { Definition } from '../archive/layout';
 import type { Source } from './model';
 import type { LiveTarget } from './target';
 
-/** One change about to be carried out. */
+/** Everything that is needed to apply one change. */
 export interface Work {
   change: PlannedChange;
   definition: Definition;
   source: Source;
   live: LiveTarget;
-  /** A manager. */
   manager: DockerEngine;
   choices: RestoreChoices;
-  /** Base64; of a secret only. */
+  /** A secret's value, in base64. Undefined for other kinds. */
   payload: string | undefined;
   context: RunContext;
 }
 
-/** The name that a change's object has on the target. */
+/** Returns the name of a change's object on the target. */
 export function targetName({ change }: Pick<Work, 'change'>): string {
   return change.target ?? change.name;
 }
 
-/** Asks until there is an answer; undefined when the time is over. */
+/** Calls `check` until it returns a value. Returns undefined on timeout. */
 export async function poll<T>(
   ask: () => Promise<T | undefined>,
   { seconds, every = 0.25, signal }: { seconds: number; every?: number; signal: AbortSignal },

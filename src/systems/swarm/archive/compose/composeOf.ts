@@ -24,7 +24,7 @@ function subnet(config: Remainder): WrittenMap {
   return { subnet: range };
 }
 
-/** A stack's own network. */
+/** Converts a network that belongs to the stack. */
 function writeNetwork(network: Remainder, stack: string): WrittenMap {
   network.text('Name');
   return (
@@ -42,9 +42,9 @@ function writeNetwork(network: Remainder, stack: string): WrittenMap {
 }
 
 /**
- * A service's portable form with that back which means the same in another spelling. The swarm compares the very text: a
- * service that is deployed with `node.role==manager` for `node.role == manager`, or without a default that it had been
- * told, has all of its tasks made again (moby/swarmkit manager/orchestrator/task.go, IsTaskDirty).
+ * Puts the original spelling back into a service's portable form. The swarm compares the exact text: deploying
+ * `node.role==manager` instead of `node.role == manager`, or omitting an explicit default, recreates all tasks of the
+ * service (moby/swarmkit manager/orchestrator/task.go, IsTaskDirty).
  */
 function asWritten(portable: Portable, { value }: Definition, names: NameMap): Portable {
   if (portable.kind !== 'service') return portable;
@@ -69,21 +69,23 @@ function asWritten(portable: Portable, { value }: Definition, names: NameMap): P
   return { ...portable, body };
 }
 
-/** The file, or what of the stack it could not say: `service web_api: TaskTemplate.ContainerSpec.DNSConfig.Options`. */
+/**
+ * The Compose file, or the settings it cannot express: `service web_api: TaskTemplate.ContainerSpec.DNSConfig.Options`.
+ */
 export type Compose = { yaml: string } | { loss: string[] };
 
 const PREDEFINED = new Set(['bridge', 'host', 'none']);
 
 const stackOf = ({ body }: Portable): unknown => objectAt(body, 'Labels')[STACK_LABEL];
 
-/** Networks that the stack has and no service uses: deploying would not make them. */
+/** Lists the stack's networks that no service uses. Deploying would not create them. */
 function unusedNetworks(networks: readonly Portable[], used: ReadonlySet<string>): string[] {
   return networks
     .filter(({ name }) => !used.has(name))
     .map(({ name }) => `network ${name}: (no service uses it, so deploying would not make it)`);
 }
 
-/** The same volume as its mounts would make it? What differs is a loss: it was made in another way. */
+/** Lists how a volume differs from the one that its mounts would create. Each difference is a loss. */
 function volumeLosses(volume: Portable, written: readonly WrittenMap[], stack: string): string[] {
   return written.flatMap((words) => {
     const labels = { ...(words.labels as Record<string, string> | undefined) };
@@ -110,11 +112,11 @@ function outside(kind: string, section: Section): string[] {
 }
 
 /**
- * A stack as a Compose file that `docker stack deploy` makes the same services and networks of, or, where that can't
- * be, what would be lost. Secrets and configs are external: their payloads are no part of it.
- * Follows docker/cli `cli/compose/convert`, the other way round.
+ * Converts a stack to a Compose file from which `docker stack deploy` creates the same services and networks. If that
+ * is impossible, returns what would be lost. Secrets and configs are external: their values are not included. This is
+ * the reverse of docker/cli `cli/compose/convert`.
  *
- * @param definitions all of the backup or the cluster: names of networks outside the stack are looked up in them
+ * @param definitions all definitions of the backup or cluster, to look up networks outside the stack
  */
 export function composeOf(stack: string, definitions: readonly Definition[]): Compose {
   const names = nameMapOf(definitions);

@@ -15,7 +15,7 @@ interface VolumeWords {
   definition: WrittenMap;
 }
 
-/** What a mount says of its volume: in Compose the stack's volume says it. */
+/** Converts a mount's volume options, which Compose puts in the stack's `volumes` section. */
 function volumeWords(options: Remainder, stack: string): VolumeWords {
   const nocopy = options.flag('NoCopy');
   const labels = options.map('Labels');
@@ -51,7 +51,7 @@ function volumeMount(mount: Remainder, stack: string, volumes: Section): Written
   };
 }
 
-/** A mount in Compose's long form. Kinds that can't be tried here are left, and so named as a loss. */
+/** Converts a mount to Compose's long syntax. Mount types that can't be tested here are reported as a loss. */
 function writeMount(mount: Remainder, stack: string, volumes: Section): WrittenMap {
   const type = mount.text('Type') ?? 'volume';
   const common = {
@@ -72,7 +72,7 @@ function writeMount(mount: Remainder, stack: string, volumes: Section): WrittenM
   return some({ type, ...own, ...common }) ?? {};
 }
 
-/** Where a service's references lead. */
+/** The top-level sections that services refer to. */
 export interface Sections {
   networks: Section;
   volumes: Section;
@@ -80,7 +80,10 @@ export interface Sections {
   configs: Section;
 }
 
-/** Secrets and configs are made outside: a Compose file must not hold a payload, nor can it hold a config's data. */
+/**
+ * Secrets and configs are external: a Compose file must not contain a secret's value, and cannot contain a config's
+ * data.
+ */
 const OUTSIDE: WrittenMap = { external: true };
 
 function environment(container: Remainder): Record<string, string> | undefined {
@@ -98,7 +101,7 @@ function environment(container: Remainder): Record<string, string> | undefined {
   return Object.fromEntries(found);
 }
 
-/** `IP name` in the engine, `name:IP` in Compose. */
+/** Converts the engine's `IP name` to Compose's `name:IP`. */
 function extraHosts(container: Remainder): string[] | undefined {
   return container.texts('Hosts')?.map((line) => {
     const [ip = '', name = '', ...more] = line.split(' ');
@@ -162,7 +165,7 @@ function file(reference: Remainder, source: string): WrittenMap {
   return { source, ...found };
 }
 
-/** Secrets, configs, and the credential spec that may be one. */
+/** Converts secrets, configs and the credential spec, which may be a config. */
 function references(container: Remainder, { secrets, configs }: Sections): WrittenMap {
   const credentials = container.within('Privileges', (privileges) =>
     privileges.within('CredentialSpec', (spec) => {
@@ -197,7 +200,7 @@ function references(container: Remainder, { secrets, configs }: Sections): Writt
   };
 }
 
-/** What runs in a service's containers. */
+/** Converts a service's container spec. */
 export function writeContainer(
   container: Remainder,
   stack: string,

@@ -2,38 +2,39 @@ import { Document, isScalar, Scalar, visit } from 'yaml';
 import { copyOf, drop, isObject, pathTo, type Json, type JsonObject } from '../jsonValues';
 import { STACK_LABEL } from '../layout';
 
-/** A value of a Compose file; what is undefined is left out. */
+/** A value in a Compose file. Undefined values are left out. */
 export type Written =
   string | number | boolean | null | undefined | Written[] | { [key: string]: Written };
 export type WrittenMap = Record<string, Written>;
 
-/** What Compose takes as a name. */
+/** The names that Compose accepts. */
 const KEY = /^[a-zA-Z0-9._-]+$/;
 
 export const isKey = (text: string): boolean => KEY.test(text);
 
-/** A name without the stack's prefix; undefined when it has none. */
+/** Removes the stack's prefix from a name. Returns undefined if there is no such prefix. */
 export function shortName(stack: string, name: string): string | undefined {
   const prefix = `${stack}_`;
   const short = name.startsWith(prefix) ? name.slice(prefix.length) : '';
   return short === '' ? undefined : short;
 }
 
-/** Networks, volumes, secrets or configs of a file: gives each a key, and says the name where the key does not. */
+/** The networks, volumes, secrets or configs of a file. Gives each a key, and a `name` if the key does not imply it. */
 export class Section {
   readonly entries: Record<string, WrittenMap> = {};
 
   constructor(private readonly stack: string) {}
 
-  /** The entries by their keys, however they came. */
+  /** Returns the entries sorted by key. */
   inOrder(): Record<string, WrittenMap> {
     return Object.fromEntries(Object.entries(this.entries).sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 
   /**
-   * The key under which services refer to it. The same name with another definition gets a key of its own.
+   * Adds an entry, and returns the key that services refer to it by. The same name with a different definition gets
+   * another key.
    *
-   * @param definition what stands under the key, without the name
+   * @param definition the entry without its name
    */
   key(name: string, definition: WrittenMap): string {
     const short = shortName(this.stack, name);
@@ -51,29 +52,29 @@ export class Section {
   }
 }
 
-/** Without what is undefined; undefined when nothing is left. */
+/** Removes undefined values. Returns undefined if nothing is left. */
 export function some(map: WrittenMap): WrittenMap | undefined {
   const entries = Object.entries(map).filter(([, value]) => value !== undefined);
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
-/** The list; undefined when it is empty. */
+/** Returns the list, or undefined if it is empty. */
 export function any<T>(list: T[] | undefined): T[] | undefined {
   return list === undefined || list.length === 0 ? undefined : list;
 }
 
-/** Reads as this very text under every YAML that Docker has used; all else is quoted. */
+/** Strings that every YAML version used by Docker reads literally. All others are quoted. */
 const SAFE = /^[A-Za-z/][A-Za-z0-9_./-]*$/;
-/** As a key it means a merge to some readers, quoted or not. */
+/** Some parsers read this key as a merge, even if it is quoted. */
 export const MERGE = '<<';
 const WORDS = /^(?:y|n|yes|no|on|off|true|false|null|nan|inf)$/i;
 
 const isPlain = (text: string): boolean => SAFE.test(text) && !WORDS.test(text);
 
 /**
- * A Compose file's text. Dollar signs are doubled, as deploying fills in variables. Modes of files are octal.
+ * Serializes a Compose file. Doubles dollar signs, because deploying interpolates variables. File modes are octal.
  *
- * @param comment lines to stand before it
+ * @param comment the lines of the header comment
  */
 export function yamlText(file: WrittenMap, comment: string[]): string {
   const document = new Document(file, { version: '1.1', keepUndefined: false });
@@ -92,7 +93,7 @@ export function yamlText(file: WrittenMap, comment: string[]): string {
     },
   });
   const text = document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Infinity });
-  // They stand in double quotes only; there YAML 1.1 takes some for line breaks and refuses others.
+  // These characters occur only in double quotes, where YAML 1.1 reads some as line breaks and rejects others.
   return text.replace(
     /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
@@ -100,9 +101,8 @@ export function yamlText(file: WrittenMap, comment: string[]): string {
 }
 
 /**
- * What is still to be written of a definition. Each value is taken when it is written; whatever nobody took is a loss,
- * so that a field that this code does not know can't get lost in silence. A value of another type than was asked for is
- * not taken.
+ * The fields of a definition that have not been converted yet. Reading a field removes it, and every field left over is
+ * a loss, so an unknown field is never dropped silently. A field of an unexpected type is not removed.
  */
 export class Remainder {
   private readonly value: JsonObject;
@@ -120,7 +120,7 @@ export class Remainder {
     return this.value[key] !== undefined;
   }
 
-  /** Names a loss that is not a field left over. */
+  /** Records a loss other than a leftover field. */
   lose(key: string, why: string): void {
     this.losses.push(`${this.owner}: ${pathTo(this.path, key)} (${why})`);
   }
@@ -136,7 +136,7 @@ export class Remainder {
     return this.take(key, (value) => typeof value === 'string');
   }
 
-  /** A whole number from 0 that fits. */
+  /** Reads a non-negative safe integer. */
   count(key: string): number | undefined {
     return this.take(
       key,
@@ -145,7 +145,6 @@ export class Remainder {
     );
   }
 
-  /** Any number that fits. */
   number(key: string): number | undefined {
     return this.take(key, (value) => typeof value === 'number');
   }
@@ -162,7 +161,7 @@ export class Remainder {
     );
   }
 
-  /** Names and values, all of them texts that a file can say. */
+  /** Reads a map of strings that a Compose file can express. */
   map(key: string): Record<string, string> | undefined {
     return this.take(
       key,
@@ -173,13 +172,13 @@ export class Remainder {
     );
   }
 
-  /** What stands under a key, to be taken apart. What is left of it is a loss. */
+  /** Converts a nested object. Its leftover fields are losses. */
   within<T>(key: string, write: (inner: Remainder) => T): T | undefined {
     const value = this.take(key, isObject);
     return value && this.inner(value, pathTo(this.path, key), write);
   }
 
-  /** The same for each object of a list. */
+  /** Converts each object of a list, like `nested`. */
   each<T>(key: string, write: (inner: Remainder) => T): T[] {
     const list = this.take(
       key,
@@ -197,7 +196,7 @@ export class Remainder {
     return written;
   }
 
-  /** Names what nobody took. */
+  /** Records all leftover fields as losses. */
   close(): void {
     const name = (value: Json, path: string): void => {
       if (isObject(value) && Object.keys(value).length > 0) {
@@ -210,7 +209,7 @@ export class Remainder {
 
 const SECOND = 1_000_000_000;
 
-/** Nanoseconds as Go writes a duration; undefined stays so. */
+/** Formats nanoseconds as a Go duration. */
 export function duration(nanoseconds: number | undefined): string | undefined {
   if (nanoseconds === undefined) return undefined;
   if (nanoseconds % 1_000_000 !== 0) return `${nanoseconds}ns`;
@@ -225,7 +224,7 @@ export function duration(nanoseconds: number | undefined): string | undefined {
   return text === '' ? '0s' : text;
 }
 
-/** Billionths of a processor as a decimal number of processors. */
+/** Formats billionths of a CPU as a decimal number of CPUs. */
 export function processors(nano: number | undefined): string | undefined {
   if (nano === undefined) return undefined;
   const fraction = String(nano % SECOND)
@@ -234,7 +233,7 @@ export function processors(nano: number | undefined): string | undefined {
   return `${Math.floor(nano / SECOND)}${fraction === '' ? '' : `.${fraction}`}`;
 }
 
-/** Bytes in the largest unit that says them exactly. */
+/** Formats bytes in the largest unit that is exact. */
 export function bytes(count: number | undefined): string | undefined {
   if (count === undefined) return undefined;
   for (const [unit, size] of [
@@ -247,7 +246,7 @@ export function bytes(count: number | undefined): string | undefined {
   return `${count}b`;
 }
 
-/** The first address of an IPv4 subnet, which the engine gives to the gateway by itself. */
+/** Returns the first address of an IPv4 subnet, which is the engine's default gateway. */
 export function firstAddress(subnet: string): string | undefined {
   const [, a, b, c, d, bits] = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\/(\d+)$/.exec(subnet) ?? [];
   if (bits === undefined) return undefined;
@@ -257,10 +256,10 @@ export function firstAddress(subnet: string): string | undefined {
   return [24, 16, 8, 0].map((shift) => Math.floor(first / 2 ** shift) % 256).join('.');
 }
 
-/** Written by `docker stack deploy` itself: what the Compose file said for the image. */
+/** The label in which `docker stack deploy` stores the image name from the Compose file. */
 export const IMAGE_LABEL = 'com.docker.stack.image';
 
-/** An object's labels but for those that `docker stack deploy` gives; where it would add one, that is a loss. */
+/** Returns an object's labels without those that `docker stack deploy` adds. A missing stack label is a loss. */
 export function ownLabels(from: Remainder, stack: string): Record<string, string> | undefined {
   const { [STACK_LABEL]: given, [IMAGE_LABEL]: _image, ...own } = from.map('Labels') ?? {};
   if (given !== stack) from.lose('Labels', `without ${STACK_LABEL}, which deploying adds`);

@@ -75,7 +75,7 @@ function placement(of: Remainder, pinned: boolean): WrittenMap {
       of.lose('Constraints', 'names a node by the id that it has in this cluster');
     }
   }
-  // The command line asks the registry for them together with the digest, and does so again.
+  // The docker command gets the platforms from the registry along with the digest, and will do so again.
   if (pinned)
     of.each('Platforms', (platform) => [platform.text('Architecture'), platform.text('OS')]);
   return {
@@ -97,7 +97,7 @@ const port = (of: Remainder): WrittenMap =>
     mode: of.text('PublishMode'),
   }) ?? {};
 
-/** How a service is run: its `deploy`, and the ports that the engine keeps beside it. */
+/** Converts a service's `deploy` section and its ports, which the engine stores with the endpoint mode. */
 function writeDeploy(
   spec: Remainder,
   task: Remainder,
@@ -121,10 +121,10 @@ function writeDeploy(
   return { deploy, ports: endpoint?.ports };
 }
 
-/** Gives the definition under which a network stands in the file; undefined when nothing is known of it. */
+/** Returns a network's entry in the Compose file, or undefined if the network is unknown. */
 type NetworkWords = (name: string) => WrittenMap | undefined;
 
-/** Networks of every node: a service has no alias in them. */
+/** The networks that every node has. Services have no aliases in them. */
 const PREDEFINED = new Set(['bridge', 'host', 'none', 'default', 'nat']);
 
 function attach(
@@ -158,7 +158,7 @@ function attach(
   return attached;
 }
 
-/** A service of the stack, without what names it. */
+/** Converts a service of the stack, and returns it with its short name. */
 export function writeService(
   portable: Portable,
   stack: string,
