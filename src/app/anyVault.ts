@@ -13,33 +13,33 @@ import { userFolders } from './userFolders';
 import { vaultOptions } from './vaultOptions';
 import { readContents, withLimits } from '../vault/copies/limits';
 
-/** A place that holds copies, as this user opens it. */
+/** Opens a location of copies, with this user's list of known vaults. */
 export function openPlace(to: string): Promise<CopyStore> {
   return openCopies(to, openKnownVaults(userFolders(process.env).state));
 }
 
-/** A vault: a folder, or copies elsewhere, which can be read and not changed. */
+/** Opens a vault folder, or a location of copies as a read-only vault. */
 export async function openVault(location: string, log: Log): Promise<Vault> {
   if (!isRemote(location)) return openFolderVault(vaultOptions(location, log));
   return copyVault(await openPlace(location), location, log);
 }
 
-/** Whether a backup's own file can't be used, as far as that is known. */
+/** Whether a backup's file in the vault is known to be missing or damaged. */
 export function isLost({ state, manifest }: Backup): boolean {
   return state === 'missing' || manifest.verification?.result === 'damaged';
 }
 
-/** A copy to read a backup from, and where it lies. */
+/** A copy to read a backup from, and its location. */
 export interface FoundCopy {
   at: string;
   open: () => Promise<Readable>;
 }
 
 /**
- * A copy of a backup whose own file is gone or damaged. One whose manifest can't be read counts: its bytes are compared with
- * the checksum in the vault.
+ * Finds a copy of a backup whose file is missing or damaged. A copy with an unreadable manifest counts too, because its
+ * bytes are compared with the checksum in the vault.
  *
- * @returns undefined where there is none, or none can be reached: the log says why
+ * @returns undefined if no copy exists or can be reached; the reason is logged
  */
 export async function findCopy(backup: Backup, log: Log): Promise<FoundCopy | undefined> {
   const { signal } = new AbortController();
@@ -74,11 +74,11 @@ export async function findCopy(backup: Backup, log: Log): Promise<FoundCopy | un
 }
 
 /**
- * Whether a location has a copy of a backup.
+ * Checks whether a location has a copy of a backup.
  *
- * @param backup undefined: only asks whether the location can be listed
- * @returns why the copy can't be read, where it exists and can't
- * @throws why the location can't be listed: then nothing is known of its copies
+ * @param backup if undefined, only checks that the location can be listed
+ * @returns an error if the copy exists but can't be read
+ * @throws if the location can't be listed, so that the state of its copies is unknown
  */
 export async function copyAt(
   to: string,
@@ -103,10 +103,10 @@ export async function copyAt(
   }
 }
 
-/** Seconds that a location gets in a search that the user did not ask for. */
+/** The timeout for each location in a search that the user did not ask for. */
 const SEARCH_SECONDS = 10;
 
-/** Why a location does not list a cluster's files within a short time; undefined if it does. */
+/** Returns why a location can't list a cluster's files within the timeout, or undefined if it can. */
 export async function whyNotListed(
   to: string,
   cluster: string,

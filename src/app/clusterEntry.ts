@@ -4,7 +4,7 @@ import type { ErrorInfo } from '../core/errors';
 import type { Backup, ClusterStatus } from '../core/model';
 import type { SystemDefinition } from '../core/ports';
 
-/** What is known of a cluster's health. */
+/** The last known health of a cluster. */
 export type Health =
   | { state: 'unknown' }
   | { state: 'known'; status: ClusterStatus; at: Date }
@@ -12,28 +12,28 @@ export type Health =
 
 /** A cluster as the views show it. */
 export interface ClusterEntry {
-  /** Unique also when two files name a cluster alike. */
+  /** Unique even if two files use the same cluster name. */
   key: string;
   config: ClusterConfig;
   definition: SystemDefinition;
   health: Health;
   /** Newest first. */
   backups: Backup[];
-  /** The location whose copies these are: the vault can't be read, or is empty. */
+  /** The location that `backups` were listed from, if the vault is unreadable or empty. */
   copiesAt?: string;
-  /** The vault was read: that there are no backups is known, not presumed. */
+  /** The vault was read, so an empty list really means that there are no backups. */
   listed?: boolean;
   /** Why the vault can't be read. */
   vaultError?: ErrorInfo;
-  /** Backups whose manifest can't be used: they must not just vanish. */
+  /** Backups whose manifest is unusable. They must not silently disappear. */
   vaultProblems: ErrorInfo[];
   warnings: string[];
 }
 
 /**
- * The entry of a cluster as it is configured now; undefined where nobody knows its system.
+ * Returns the entry for a cluster's current configuration, or undefined if its cluster type is unknown.
  *
- * @param before the entries so far: what is known of a cluster stays, as far as it still concerns it
+ * @param before the previous entries, whose health and backups are kept if they still apply
  */
 export function entryOf(
   config: ClusterConfig,
@@ -58,7 +58,7 @@ export function entryOf(
   };
 }
 
-/** A backup of a cluster, for operations: in its vault, or the copy that is used instead. */
+/** Returns a reference to a backup in the cluster's vault, or to the copy that is used instead. */
 export function sourceOf(
   { config, copiesAt }: Pick<ClusterEntry, 'config' | 'copiesAt'>,
   id: string,
@@ -66,7 +66,7 @@ export function sourceOf(
   return { kind: 'backup', vault: copiesAt ?? config.vault, id };
 }
 
-/** Whether both rows stand for one cluster with one and the same configuration. */
+/** Whether both entries are the same cluster with the same configuration. */
 export function isSameCluster(
   a: Pick<ClusterEntry, 'key' | 'config'>,
   b: Pick<ClusterEntry, 'key' | 'config'>,

@@ -9,7 +9,7 @@ import type { RetentionChange, RetentionPlan } from '../core/retention/settings'
 import type { ResolvedCluster } from './resolvedCluster';
 import type { Runtime, Recorded } from './runtime';
 
-/** What is asked of a cluster or its platform, and what brings it back into order. */
+/** Operations that query a cluster or its platform, or repair it. */
 export function createClusterOperations({ onCluster, asActivity }: Runtime) {
   const interrupted = onCluster(async ({ adapter }) => (await adapter.interrupted?.()) ?? []);
   const resume = asActivity(
@@ -24,17 +24,17 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
       return { ...status, warnings: [...status.warnings, ...words] };
     }),
 
-    /** The cluster's objects; none where its system can't list them. */
+    /** Lists the cluster's objects. Empty if its system can't list them. */
     contents: onCluster(async ({ adapter }, _, c) => (await adapter.contents?.(c)) ?? []),
 
-    /** One object as it is now, in the words in which a backup tells it. */
+    /** Returns the current text of one object, in the same format as in a backup. */
     liveText: onCluster(async ({ adapter }, p: { id: string }, c) => adapter.liveText?.(p.id, c)),
 
-    /** Finishes what a run that was cut off has left; gives what was done. */
+    /** Completes an interrupted run, and returns what was done. */
     resume: async (p: Recorded & { cluster: ResolvedCluster }, c: RunContext) =>
       (await interrupted(p, c)).length === 0 ? [] : resume(p, c),
 
-    /** Where the recovery from lost quorum stands. */
+    /** Returns the status of the recovery from a lost quorum. */
     recovery: onCluster(({ adapter, definition }, _, c) => {
       if (adapter.recovery === undefined) throw noRecovery(definition.title);
       return adapter.recovery(c);
@@ -44,14 +44,14 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
       async (parts, p: { step: string; answers: Record<string, string> }, c) => {
         const recover = parts.adapter.recover?.bind(parts.adapter);
         if (recover === undefined) throw noRecovery(parts.definition.title);
-        // No backup and no restore of the same cluster meanwhile.
+        // The lock keeps backups and restores of this cluster from running meanwhile.
         const lock = await lockWhereWritable(parts.vault, parts.name, 'recover', c.log);
         return holding(lock, c, (locked) => recover(p.step, p.answers, locked));
       },
       ({ step }) => ({ kind: 'recover', subject: step }),
     ),
 
-    /** What *Add Cluster* offers for a field that is picked from a list. */
+    /** Returns the choices that *Add Cluster* offers for a field. */
     setupOptions: onCluster(
       async ({ adapter }, p: { field: string }, c) =>
         (await adapter.setupOptions?.(p.field, c)) ?? [],

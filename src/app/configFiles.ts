@@ -7,7 +7,7 @@ import type { SystemDefinition } from '../core/ports';
 import { FileLimitError, readSmallFile, whyUnreadable } from '../vault/smallFile';
 
 /**
- * Reads one configuration file; undefined when there is none.
+ * Reads one configuration file. Returns undefined if it does not exist.
  *
  * @throws `config.unreadable`, `config.tooLarge`
  */
@@ -21,7 +21,7 @@ export async function readConfigFile(
 }
 
 /**
- * The text of a configuration file, and how it is encoded; undefined when there is none.
+ * Reads the text and the encoding of a configuration file. Returns undefined if it does not exist.
  *
  * @throws `config.unreadable`, `config.tooLarge`
  */

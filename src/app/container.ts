@@ -11,11 +11,10 @@ interface Mount {
 }
 
 /**
- * Whether a folder is deleted when the container that this runs in is rebuilt, as it is on no mount. False outside of
- * containers.
+ * Whether a folder is on no mount, and so is deleted when this container is rebuilt. False outside of containers.
  *
  * @param env Dev Containers set `REMOTE_CONTAINERS`, Codespaces `CODESPACES`
- * @param table the mounts, as /proc/self/mountinfo has them
+ * @param mountInfo the content of /proc/self/mountinfo
  */
 export async function isDeletedWithContainer(
   folder: string,
@@ -29,7 +28,7 @@ export async function isDeletedWithContainer(
   const holding = mounts.filter(({ point }) => samePath(point, folder) || isInside(point, folder));
   if (holding.some(({ point }) => point !== '/')) return false;
   if (env['REMOTE_CONTAINERS'] === 'true' || env['CODESPACES'] === 'true') return true;
-  // Machines that were made from a container's files have its mark, but a disk of their own.
+  // A machine that was built from a container's files has the marker file too, but a real disk.
   if (!holding.some(({ type }) => type.includes('overlay'))) return false;
   const marks = await Promise.all(
     MARKS.map((mark) =>
@@ -42,7 +41,7 @@ export async function isDeletedWithContainer(
   return marks.includes(true);
 }
 
-/** By proc(5): the fifth field is the mount point, and the type follows a lone dash. */
+/** See proc(5): the fifth field is the mount point, and the type follows a single dash. */
 function readMounts(table: string): Mount[] {
   return table.split('\n').flatMap((line) => {
     const [, point, type] = /^(?:\S+ ){4}(\S+) .* - (\S+)/.exec(line) ?? [];

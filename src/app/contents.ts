@@ -33,7 +33,7 @@ import { saveThings } from './saveThings';
 import { scratchFiles } from './state/scratch';
 import { vaultOptions } from './vaultOptions';
 
-/** Longer ones are no texts that one compares. */
+/** The history includes no content of objects larger than this. */
 const MOST_TEXT = 1 << 20;
 
 interface AtPath {
@@ -48,10 +48,13 @@ interface Session {
   close: () => void;
 }
 
-/** Looks into backups and clusters. One reading answers all questions; a session lasts as long as its process. */
+/**
+ * Operations that browse backups and clusters. A session reads its source once, and lasts until it is closed or its
+ * process ends.
+ */
 export function createContents({ options, onCluster }: Runtime) {
   const sessions = new Map<number, Session>();
-  // Processes come and go: an id of an ended one must not name another backup in the next.
+  // Starts at random, so that a session ID of an ended process does not refer to another backup in the next.
   let lastSession = randomInt(2 ** 40);
   const find = (id: number): Contents => {
     const session = sessions.get(id);
@@ -90,9 +93,9 @@ export function createContents({ options, onCluster }: Runtime) {
   };
   return {
     /**
-     * @param p.damaged looks into a damaged backup as well, as far as it could be read
-     * @returns the session for further questions
-     * @throws what is wrong with a damaged backup, `core.unsupported`, `contents.noScratch`, and as `inspect`
+     * @param p.damaged also opens a damaged backup, as far as it can be read
+     * @returns the session ID for further calls
+     * @throws the damage of a backup, `core.unsupported`, `contents.noScratch`, and the errors of `inspect`
      */
     contentsOpen: async (
       {
@@ -103,7 +106,7 @@ export function createContents({ options, onCluster }: Runtime) {
       context: RunContext,
     ) => keep(await openBackup(source, decryption, context, damaged)),
 
-    /** The same of what a cluster holds now. */
+    /** Opens a session for the current contents of a cluster. */
     contentsOpenLive: onCluster(async (parts, _, context) =>
       keep(await open((scratch) => liveContents(parts, scratch, context))),
     ),
@@ -113,26 +116,26 @@ export function createContents({ options, onCluster }: Runtime) {
       return find(session).list(path, query);
     },
 
-    /** One thing. @param secrets unmasked @throws `contents.notThere` */
+    /** Reads one object. @param secrets shows secrets unmasked @throws `contents.notThere` */
     async contentsRead({ session, path, secrets }: AtPath & { secrets: boolean }, _: RunContext) {
       const thing = find(session).find(path);
       if (thing === undefined) throw notThere(path);
       return { kind: thing.kind, ...(await thing.content(secrets)) };
     },
 
-    /** @returns `files`: bytes of files, for `contentsFindInFiles`; left out where there are none */
+    /** @returns `files`: the bytes that `contentsFindInFiles` would search; absent if there are no files */
     async contentsFind({ session, text, ...query }: Search, { signal }: RunContext) {
       const contents = find(session);
       const found = await search(contents, text, query, signal);
       return { ...found, ...defined({ files: contents.files?.size }) };
     },
 
-    /** The same in what files hold, which takes reading the backup once more. */
+    /** Searches the content of files, which reads the backup again. */
     async contentsFindInFiles({ session, text, ...query }: Search, context: RunContext) {
       return searchFiles(find(session), text, query, context);
     },
 
-    /** What is other in `after` than in `before`: two sessions. `notCompared` as in `compare`. */
+    /** Returns the differences between two sessions. `notCompared` is as in `compare`. */
     async contentsCompare(
       p: ContentsQuery & { before: number; after: number },
       { signal }: RunContext,
@@ -141,16 +144,16 @@ export function createContents({ options, onCluster }: Runtime) {
       return compare(find(before), find(after), query, signal);
     },
 
-    /** All below a folder as texts. @param p.secrets unmasked */
+    /** Returns all objects below a folder as text. @param p.secrets shows secrets unmasked */
     async contentsShare(p: InFolder & { secrets: boolean }, { signal }: RunContext) {
       const { session, folder, ...query } = p;
       return share(find(session), folder, query, signal);
     },
 
     /**
-     * Writes a thing, or all below a folder, as files into a folder of this machine; nothing there is overwritten.
+     * Saves an object, or all objects below a folder, as files in a local folder. Nothing is overwritten.
      *
-     * @returns `left`: what is no file here, and why
+     * @returns `left`: the objects that were not saved, and why
      */
     async contentsSave({ session, path, into }: AtPath & { into: string }, context: RunContext) {
       const result = await saveThings(find(session), path, into, context);
@@ -159,9 +162,9 @@ export function createContents({ options, onCluster }: Runtime) {
     },
 
     /**
-     * All below a folder, as the system's own tool takes it in.
+     * Returns all objects below a folder in the import format of the system's own tool.
      *
-     * @throws `core.unsupported` where it takes none of it
+     * @throws `core.unsupported` if the tool can't import an object
      */
     async contentsExport(p: InFolder, { signal }: RunContext) {
       const { session, folder, from = folder, limit } = p;
@@ -182,11 +185,11 @@ export function createContents({ options, onCluster }: Runtime) {
     },
 
     /**
-     * One thing over all backups of a cluster that lie in a vault, the oldest version first.
+     * Returns the versions of one object across all backups of a cluster in a vault, oldest first.
      *
-     * @param p.cluster name of its folder in the vault
-     * @param p.texts with the content of each version
-     * @returns `unread`: what kept a backup from being looked into, by its id
+     * @param p.cluster the name of the cluster's folder in the vault
+     * @param p.texts includes the content of each version
+     * @returns `unread`: the IDs of backups that could not be read, with their errors
      */
     async contentsHistory(
       p: {
@@ -227,7 +230,7 @@ export function createContents({ options, onCluster }: Runtime) {
         }
       }
       if (history.versions.length > 0) return { versions: history.versions, unread };
-      // E.g. a wrong passphrase: nothing was looked at.
+      // The cause may be that no backup could be read, for example with a wrong passphrase.
       const [first] = unread;
       if (first !== undefined) throw fromErrorInfo(first.error);
       throw contentsErrors.notThere({
@@ -237,10 +240,10 @@ export function createContents({ options, onCluster }: Runtime) {
     },
 
     /**
-     * How much each backup of a vault differs from the next one that is named, each read once.
+     * Counts the differences between each backup and the next in the list. Each backup is read once.
      *
-     * @param p.ids the newest first
-     * @returns one less than ids; undefined where one of the two could not be read
+     * @param p.ids newest first
+     * @returns one entry fewer than `ids`; undefined if one of the two backups could not be read
      */
     async contentsChanges(
       p: { vault: string; ids: readonly string[]; decryption: DecryptionSecrets },

@@ -14,14 +14,13 @@ import { vaultOptions } from './vaultOptions';
 
 interface CopyParams
   extends Recorded, VaultPlace, Pick<CopyParts, 'targets' | 'policy' | 'onReport'> {
-  /** A policy has it done. */
+  /** A policy started the operation. */
   scheduled?: boolean | undefined;
 }
 
-/** What is done to the copies of backups. */
 export function createCopyOperations({ record }: Runtime) {
   return {
-    /** As `copyBackups` of the core: undefined where another is at it. */
+    /** Runs the core's `copyBackups`. Returns undefined if another process is already copying. */
     copyBackups: ({ activityId, vault, scheduled, ...parts }: CopyParams, context: RunContext) =>
       record(
         { kind: 'copy', id: activityId, cluster: parts.cluster, scheduled },
@@ -47,9 +46,9 @@ export function createCopyOperations({ record }: Runtime) {
       ),
 
     /**
-     * A cluster's backups at the first location that can be read, for when the vault is lost.
+     * Lists a cluster's backups at the first readable location, for when the vault is lost.
      *
-     * @returns undefined where none can be read: the log says why
+     * @returns undefined if no location can be read; the reasons are logged
      */
     async firstCopies(
       { cluster, locations }: { cluster: string; locations: readonly string[] },

@@ -5,7 +5,7 @@ import { readCopyAddress } from '../core/copyAddress';
 import type { CopyAddress } from '../core/copyAddress';
 import type { Remotes } from '../core/recoveryFetch';
 
-/** How the copies are reached from this machine, without secrets: remotes of rclone, and where buckets are. */
+/** Describes how this machine reaches its copies, without secrets: rclone remotes, and the endpoints of buckets. */
 export async function copyRemotes(
   copies: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
@@ -25,7 +25,9 @@ export async function copyRemotes(
   ]);
 }
 
-/** The environment or a profile may name the endpoint; the machine on which the sheet is used has neither. */
+/**
+ * The endpoint may come from the environment or a profile, which the machine that uses the recovery sheet won't have.
+ */
 async function placeOf({
   options,
 }: Extract<CopyAddress, { kind: 's3' }>): Promise<Record<string, string>> {
@@ -45,17 +47,17 @@ const TIMEOUT_MS = 10_000;
 const MOST_BYTES = 4 << 20;
 
 const dumped = z.record(z.string(), z.record(z.string(), z.coerce.string()));
-/** Names of settings that may hold a secret, of any kind of storage. A name too many only means one more question. */
+/** Names of settings that may contain a secret, for any storage type. A false match only causes one more question. */
 const SECRET =
   /pass|secret|token|key|credentials|sas_url|grant|bearer|connection_string|header|cookie|2fa/;
 const NO_SECRET = /_(file|path|command|id|agent)$|^(auth|token)_url$/;
-/** A login in a URL, or in a remote that is defined where it is used. */
+/** Credentials in a URL, or in a remote that is defined inline. */
 const LOGIN = /\/\/[^/]*@|,\w*(pass|secret|token|key)\w*=/;
 
 /**
- * The remotes of the user's rclone by their names, with settings but without secrets.
+ * Returns the user's rclone remotes by name, with their settings but without secrets.
  *
- * @returns none where rclone can't be asked: the sheet says then that the remote has to be defined first
+ * @returns none if rclone fails; the sheet then says that the remote has to be defined first
  */
 async function rcloneRemotes(
   env: Readonly<Record<string, string | undefined>>,

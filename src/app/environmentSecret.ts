@@ -5,13 +5,12 @@ import { FileLimitError, readSmallFile, whyUnreadable } from '../vault/smallFile
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** A secret is a word or a key; what is longer is another file by mistake. */
+/** A secret is a password or a key. A larger file was named by mistake. */
 const MOST_BYTES = 64 * 1024;
 
 /**
- * A secret from the environment: the variable itself, else the content of the file that `<variable>_FILE` names, as
- * services get their secrets (systemd, Swarm, Kubernetes). Read anew each time, for a secret may be changed while an
- * agent runs. Undefined: there is none.
+ * Reads a secret from a variable, or from the file that `<variable>_FILE` names, as is usual with systemd, Swarm and
+ * Kubernetes. It is not cached, because a secret may change while an agent runs. Returns undefined if neither is set.
  *
  * @throws `config.unreadable`, `config.badSecret`, `config.secretMissing` for an empty file
  */
@@ -31,8 +30,8 @@ export async function environmentSecret(
 }
 
 /**
- * What else opens old backups: the former passphrases in `<variable>_FORMER` or the file that `<variable>_FORMER_FILE`
- * names, and the present one as versions before read it.
+ * Reads the passphrases that may open older backups: those in `<variable>_FORMER` or in the file that
+ * `<variable>_FORMER_FILE` names, and the current one as earlier versions read it.
  *
  * @throws `config.unreadable`
  */

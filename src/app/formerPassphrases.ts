@@ -3,12 +3,12 @@ import { readSecret } from '../core/config/secrets';
 import { toErrorInfo } from '../core/errors';
 import type { DecryptionSecrets, Encryptor } from '../core/ports';
 
-/** All that stands before the encrypted data, for however many recipients, and the beginning of that. */
+/** Enough for the packets before the encrypted data, with any number of recipients, and the start of the data. */
 const HEAD_BYTES = 64 * 1024;
 
 /**
- * An encryptor that opens what one of the former passphrases was used for, also where the given one holds what a file of
- * Windows left in it.
+ * Wraps an encryptor so that it also tries previous passphrases, and the given one without the extra characters that a
+ * Windows file leaves in it.
  */
 export function withFormerPassphrases(encryptor: Encryptor): Encryptor {
   return {
@@ -31,9 +31,9 @@ export function withFormerPassphrases(encryptor: Encryptor): Encryptor {
 }
 
 /**
- * Whether the secrets open a message, told by its beginning.
+ * Whether the secrets can decrypt a message, judged by its beginning.
  *
- * @param head its first 64 kB or more
+ * @param head the first 64 kB or more
  */
 export async function opensHead(
   encryptor: Encryptor,
@@ -42,12 +42,12 @@ export async function opensHead(
 ): Promise<boolean> {
   try {
     const plain = await encryptor.decrypt(Readable.from([head]), secrets);
-    // The message ends early here, of course.
+    // The message is truncated here, so an error is expected.
     plain.on('error', () => undefined).destroy();
     return true;
   } catch (error) {
     const { code } = toErrorInfo(error);
-    // Whatever else is wrong is for the reading of the whole to say.
+    // Other errors are reported when the whole message is read.
     return code !== 'openpgp.wrongPassphrase' && !code.startsWith('core.needs');
   }
 }

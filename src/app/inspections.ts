@@ -29,7 +29,7 @@ interface Request {
 interface InspectRequest extends Request {
   /** How to add up the keys. */
   keys?: KeysQuery | undefined;
-  /** Set by the page: the format of its editor, for a file whose bytes and name show none. */
+  /** Set by the page: its editor's format, for a file whose bytes and name don't identify one. */
   editorFormat?: string;
 }
 
@@ -106,7 +106,7 @@ async function backupText(
       checkStored(stored, plain.storedSha256(), plain.storedBytes());
     }
   } catch (error) {
-    // Of a damaged one, what came before can be read, where that tells something.
+    // The part before the damage is still shown, if it is useful.
     const { created, hasAll: has } = reader.chosen ?? {};
     if (!isClusterBackupError(error) || has === undefined || created === undefined) throw error;
   } finally {

@@ -11,12 +11,12 @@ import { userFolders } from './userFolders';
 import type { Environment } from './userFolders';
 import { vaultOptions } from './vaultOptions';
 
-/** State that is of no use elsewhere: temporary files, and what is known of vaults by their folders. */
+/** State that is useless in the new folder: temporary files, and vault IDs stored by path. */
 const STAYS = ['scratch', 'vaults'];
 
 /**
- * Moves backups and state that earlier versions stored in the folders of VS Code as a snap, where an update, a revert or
- * the removal of the snap hides or deletes them. What can't be moved stays, and the next call tries again.
+ * Moves backups and state that earlier versions stored in the folders of the VS Code snap, where an update, a revert or
+ * the removal of the snap hides or deletes them. Anything that can't be moved is tried again by the next call.
  */
 export async function leaveSnap(env: Environment, log: Log, home = homeFolder()): Promise<void> {
   if (process.platform !== 'linux' || Boolean(env.CLUSTER_BACKUP_HOME)) return;
@@ -25,7 +25,7 @@ export async function leaveSnap(env: Environment, log: Log, home = homeFolder())
   for (const { folder, isCurrent } of await snapFolders(home)) {
     try {
       await moveBackups(join(folder, 'vault'), vault, log);
-      // Other revisions have old copies: what was interrupted then has been completed since.
+      // Other revisions have outdated copies: work that was interrupted then has since been completed.
       if (isCurrent) await moveState(join(folder, 'state'), to.state);
     } catch (error) {
       const { message } = toErrorInfo(error);
@@ -34,7 +34,10 @@ export async function leaveSnap(env: Environment, log: Log, home = homeFolder())
   }
 }
 
-/** Our folder in each revision of each snap; the current revision first, then the newest, as its manifests are. */
+/**
+ * Finds our folder in each revision of each snap. The current revision comes first, then the newest, because their
+ * manifests are the most recent.
+ */
 async function snapFolders(home: string): Promise<{ folder: string; isCurrent: boolean }[]> {
   const found: { folder: string; isCurrent: boolean; revision: number }[] = [];
   for (const snap of await foldersIn(join(home, 'snap'))) {

@@ -10,11 +10,11 @@ import { PARTIAL } from '../vault/names';
 import { rename } from '../vault/patient';
 
 /**
- * Moves backups into another vault, with all that is known of them. Each is complete in one of the two at any time, and
+ * Moves backups with their manifests to another vault. Each backup is complete in at least one vault at all times, and
  * several processes may do this at once.
  *
  * @param from the old vault's folder
- * @param cluster only the backups of this one
+ * @param cluster moves only this cluster's backups
  */
 export async function moveBackups(
   from: string,
@@ -37,7 +37,7 @@ export async function moveBackups(
       if (!known.has(id)) await bring(backup, vault);
       await old.remove(id);
     } catch (error) {
-      // Another process that moves them is ahead.
+      // Another process has already moved this backup, or is moving it.
       if (!['ENOENT', 'core.unknownBackup', 'vault.busy'].includes(errnoOf(error) ?? ''))
         throw error;
     }
@@ -45,24 +45,24 @@ export async function moveBackups(
   log.info(`Moved the backups in ${from} to ${to}.`);
 }
 
-/** Puts a backup into another vault, too. Cut off at any point, it is complete in the old one. */
+/** Adds a backup to another vault. If this is interrupted, the backup is still complete in the old vault. */
 async function bring({ manifest, path }: Backup, vault: FolderVault): Promise<void> {
   const { file, ...rest } = manifest;
   const folder = join(vault.location, manifest.cluster);
   await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
   let target = join(folder, file);
   if (!(await place(path, target))) {
-    // Imported files keep the names that they were given: two may have the same.
+    // Imported files keep their original names, so two may have the same name.
     target = join(folder, `${manifest.id.slice(-6).toLowerCase()}-${file}`);
     await place(path, target);
   }
   await vault.adopt(target, rest).catch((error: unknown) => {
-    // Cut off here the last time, or another process is at it: the file is in the vault.
+    // An interrupted run or another process has already added the file.
     if (errnoOf(error) !== 'vault.exists') throw error;
   });
 }
 
-/** @returns false where another file has that name */
+/** @returns false if another file has that name */
 async function place(from: string, to: string): Promise<boolean> {
   try {
     await link(from, to);

@@ -41,19 +41,19 @@ import { vaultOptions } from './vaultOptions';
 export type { Recorded } from './runtime';
 export type { OperationsOptions } from './messages/workerMessages';
 
-/** Everything that a caller can ask for; each one runs in any process. */
+/** All operations that a caller can request. Each can run in any process. */
 export type Operations = ReturnType<typeof createOperations>;
 
 interface BackupParams extends BackupOptions {
   cluster: ResolvedCluster;
-  /** The answer to `vault.notMounted`: a vault begins there, or it is the one. */
+  /** The answer to `vault.notMounted`: start a vault in this folder, or accept the one that is there. */
   newVault?: boolean | undefined;
 }
 
 interface RestoreSource {
   source: SourceRef;
   cluster: ResolvedCluster;
-  /** Where the source is encrypted otherwise than the target cluster's own backups. */
+  /** Set if the source is encrypted differently from the target cluster's own backups. */
   decryption?: DecryptionSecrets | undefined;
 }
 
@@ -68,7 +68,7 @@ interface RemoveParams extends Recorded {
   cluster?: ResolvedCluster | undefined;
   /** For all others. */
   vault: string;
-  /** How to put a file of the vault away, e.g. into the system's trash; default: for good. */
+  /** Disposes of a vault file, for example into the trash. By default, it is deleted permanently. */
   discard?: ((path: string) => Promise<void>) | undefined;
 }
 
@@ -86,10 +86,10 @@ export function createOperations(options: OperationsOptions) {
     ...createPassphraseOperations(),
     ...createPolicyOperations(runtime),
 
-    /** What a backup would do to the cluster; nothing where its system has nothing to say. */
+    /** Returns what a backup would do to the cluster, if its system has anything to report. */
     planBackup: onCluster(planBackup),
 
-    /** Into the vault, or on the platform where the mode is `hosted`. */
+    /** Backs up into the vault, or on the platform if the mode is `hosted`. */
     backup: asActivity(
       async (parts, { cluster, newVault, ...of }: BackupParams, c) => {
         if (newVault && !isHostedMode(parts, of.mode))
@@ -108,7 +108,7 @@ export function createOperations(options: OperationsOptions) {
       ({ manifest }) => manifest.id,
     ),
 
-    /** What has to be known before a backup on the platform is deleted. */
+    /** Plans the deletion of a backup on the platform. */
     planHostedRemove: onCluster((parts, p: { ref: HostedRef }, c) =>
       hostedOf(parts, 'planRemove').planRemove(p.ref, c),
     ),
@@ -122,7 +122,7 @@ export function createOperations(options: OperationsOptions) {
         return verifySource(stored, parts, context);
       }
       if (copy !== undefined) {
-        // What is known of the file in the vault stays true.
+        // Only the copy is verified, so the recorded result for the vault's own file stays.
         const found = await verifySource(stored, parts, context);
         const vault = openFolderVault(vaultOptions(source.vault, context.log));
         if (found.error === undefined) {
@@ -146,7 +146,7 @@ export function createOperations(options: OperationsOptions) {
       );
     },
 
-    /** Of a backup of the vault, of a file, or of one that the platform keeps and restores itself. */
+    /** Plans the restore of a backup in the vault, of a file, or of a backup on the platform. */
     async planRestore(params: PlanParams, context: RunContext): Promise<AnyPlan> {
       const { source, cluster, decryption = cluster.decryption, known, ...wish } = params;
       if (source.kind === 'hosted') {
@@ -165,7 +165,9 @@ export function createOperations(options: OperationsOptions) {
       );
     },
 
-    /** Deletes what was planned, one after the other. Each is an activity; `activityId` is that of the first. */
+    /**
+     * Deletes the planned backups one by one. Each deletion is an activity, and `activityId` is the ID of the first.
+     */
     async remove(params: RemoveParams, context: RunContext) {
       const { plans, cluster, vault: location, discard } = params;
       const vault = await openVault(location, context.log);

@@ -29,27 +29,27 @@ import { formatByBytes } from '../systems/byBytes';
 import { atMinimumRate } from '../vault/reader';
 import { whileResponding } from '../vault/smallFile';
 
-/** Large reads: fewer turns of the event loop for the same bytes. */
+/** Large reads need fewer turns of the event loop. */
 const READ_BYTES = 1 << 20;
 
-/** A backup by reference: of a vault by its id, any file, or one that its platform keeps. */
+/** A reference to a backup: in a vault by ID, a file, or a backup on the platform. */
 export type SourceRef =
   | { kind: 'backup'; vault: string; id: string }
   | { kind: 'file'; path: string }
   | ({ kind: 'hosted' } & HostedRef);
 
-/** Loaded when first used. It opens with former passphrases, too. */
+/** Loads the encryptor on first use. It also decrypts with previous passphrases. */
 export async function encryptor(): Promise<Encryptor> {
   const { createEncryptor } = await import('../openpgp/encryptor');
   return withFormerPassphrases(createEncryptor());
 }
 
-/** What an adapter gets of the place it runs in. */
+/** The folders and environment variables that an adapter gets. */
 export interface Surroundings extends AdapterPlaces {
   env: Readonly<Record<string, string | undefined>>;
 }
 
-/** Puts a cluster's parts together, and lets go of its connections at the end. */
+/** Runs work with a cluster's parts, and closes its connections afterwards. */
 export async function withParts<T>(
   cluster: ResolvedCluster,
   { env, state }: Surroundings,
@@ -82,7 +82,7 @@ export async function withParts<T>(
   }
 }
 
-/** The format of what a system puts into the vault; of one that puts nothing there, none that could be read. */
+/** Returns the format of a system's backups, or a placeholder that throws if the system stores none in a vault. */
 async function formatOfSystem({ title, format }: SystemDefinition): Promise<SnapshotFormat> {
   if (format !== undefined) return format.load();
   return {
@@ -97,9 +97,9 @@ async function formatOfSystem({ title, format }: SystemDefinition): Promise<Snap
 }
 
 /**
- * The stored bytes behind a reference.
+ * Opens the stored bytes that a reference points to.
  *
- * @throws `core.unknownBackup`, `config.unreadable`, `core.unsupported` for one that its platform keeps
+ * @throws `core.unknownBackup`, `config.unreadable`, `core.unsupported` for a backup on the platform
  */
 export async function openSource(ref: SourceRef, log: Log): Promise<StoredSource> {
   if (ref.kind === 'file') return fileSource(ref.path);
@@ -130,7 +130,7 @@ export async function openSource(ref: SourceRef, log: Log): Promise<StoredSource
   };
 }
 
-/** As `openSource`; a file that lies in a vault is that backup, whichever way it is opened. */
+/** As `openSource`, but a file in a vault is treated as that backup even if it is opened by its path. */
 export async function openKnown(ref: SourceRef, log: Log): Promise<StoredSource> {
   const stored = await openSource(ref, log);
   if (ref.kind !== 'file') return stored;
@@ -140,7 +140,7 @@ export async function openKnown(ref: SourceRef, log: Log): Promise<StoredSource>
     : { ...stored, backup: { manifest, path: ref.path, state: 'present' } };
 }
 
-/** Any file as a source. */
+/** Opens any file as a source. */
 export async function fileSource(path: string): Promise<StoredSource> {
   if (path === STDIN) return stdinSource();
   let size: number;
@@ -164,8 +164,8 @@ export async function fileSource(path: string): Promise<StoredSource> {
 }
 
 /**
- * The format in which a stored source is read: its manifest's. Without one its bytes decide, and where they don't,
- * its name, then `system`'s own format.
+ * Returns the format of a source. The manifest decides; without one, the bytes, then the file name, then the `system`
+ * parameter.
  */
 export async function formatOf(
   source: StoredSource,

@@ -18,7 +18,7 @@ import type { VaultPlace } from './policyOperations';
 import type { ResolvedCluster } from './resolvedCluster';
 import { vaultOptions } from './vaultOptions';
 
-/** A backup with a passphrase, and what opens it. */
+/** A backup with a passphrase, and which passphrase decrypts it. */
 export interface TriedBackup {
   id: string;
   file: string;
@@ -28,23 +28,23 @@ export interface TriedBackup {
 }
 
 export interface EncryptedAgain {
-  /** Files that the present passphrase or key opens now. */
+  /** The files that the current passphrase or key now decrypts. */
   done: string[];
-  /** Files that stayed as they were, and why. */
+  /** The files that were not changed, and why. */
   left: { file: string; error: Omit<ErrorInfo, 'detail'> }[];
 }
 
-/** What is done about the passphrases of backups that are there. */
+/** Operations on the passphrases of existing backups. */
 export function createPassphraseOperations() {
   return {
-    /** What will be, or is, wrong with the keys that backups are encrypted for. */
+    /** Returns current and upcoming problems with the keys that backups are encrypted for. */
     encryptionWarnings: async ({ encryption }: { encryption: EncryptionRequest }, _: RunContext) =>
       (await (await encryptor()).warnings?.(encryption)) ?? [],
 
     /**
-     * Tries passphrases on a cluster's backups, newest first; only their first bytes are read.
+     * Tries passphrases on a cluster's backups, newest first. Only their first bytes are read.
      *
-     * @param params.newest only the newest of them
+     * @param params.newest tries only the newest backup
      */
     async tryPassphrases(
       params: VaultPlace & { decryption: DecryptionSecrets; newest?: boolean },
@@ -66,7 +66,9 @@ export function createPassphraseOperations() {
       return tried;
     },
 
-    /** Encrypts as the cluster's entry says what only a former passphrase opens. */
+    /**
+     * Re-encrypts the backups that the current passphrase does not decrypt, with the cluster's configured encryption.
+     */
     async encryptAgain({ cluster }: { cluster: ResolvedCluster }, context: RunContext) {
       const { encryption, decryption, connected } = cluster;
       if (encryption.kind === 'none') {
@@ -88,7 +90,7 @@ export function createPassphraseOperations() {
           try {
             const twin = backups.find((other) => isTwin(other, backup));
             if (twin && (await whatOpens(vault, twin, opener, decryption)) === 'present') {
-              // A run before was cut off between the new file and the old one's end.
+              // An earlier run was interrupted after it wrote the new file and before it deleted the old one.
               await vault.remove(manifest.id);
             } else {
               const plain = systemById(manifest.system.kind)?.format?.ending ?? '.snap';
@@ -115,7 +117,7 @@ function isSealed({ manifest, state }: Backup): boolean {
   return manifest.encryption.kind === 'passphrase' && state === 'present';
 }
 
-/** The same content of the same moment. */
+/** Whether two backups have the same content and creation time. */
 function isTwin({ manifest: a }: Backup, { manifest: b }: Backup): boolean {
   const { content } = b.sha256;
   return (

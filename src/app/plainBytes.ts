@@ -11,11 +11,11 @@ import type { SourceRef } from './parts';
 import { STDIN } from './stdin';
 
 /**
- * Reads parts of a backup that was read before. Of a file that is not encrypted, only these are read. An encrypted one is
- * read up to them the first time; then all of it goes to a scratch, since who asks twice asks again. Who goes through all
- * of it reads the backup itself.
+ * Reads byte ranges of a backup that was read before. An unencrypted file is read only at those ranges. An encrypted
+ * one is streamed up to them the first time; the second time it is copied to a temporary file, because more requests
+ * are likely. A pass through the whole backup makes no copy.
  *
- * @param scratch closed with the contents
+ * @param createTempFile its files are closed with the contents
  */
 export function plainBytes(
   stored: StoredSource,
@@ -25,7 +25,7 @@ export function plainBytes(
   context: RunContext,
 ): PlainBytes {
   const path = source.kind === 'file' ? source.path : (stored.backup?.path ?? '');
-  // Of a copy elsewhere there is no file to read in.
+  // A remote copy or standard input has no local file to seek in.
   const isFile =
     source.kind === 'backup'
       ? stored.copy === undefined && !isRemote(source.vault)
@@ -57,10 +57,10 @@ export function plainBytes(
   };
 }
 
-/** Between two turns of the event loop, which let a reading be stopped. */
+/** How often to yield to the event loop, so that reading can be cancelled. */
 const TURN_MS = 50;
 
-/** Told how far a reading is, in bytes. */
+/** Receives the number of bytes read so far. */
 type Step = (done: number) => Promise<void>;
 
 function stepOf(through: Parameters<PlainBytes>[1], total: number): Step {
@@ -68,7 +68,7 @@ function stepOf(through: Parameters<PlainBytes>[1], total: number): Step {
   return async (done) => {
     if (through === undefined || performance.now() < due) return;
     throwIfCancelled(through.signal);
-    // Of standard input the size is not known beforehand.
+    // The size of standard input is not known in advance.
     const amount = total === 0 ? { done } : { done: Math.min(done, total), total };
     through.progress({ phase: 'Reading files', ...amount, unit: 'bytes' });
     await turn();
@@ -76,12 +76,12 @@ function stepOf(through: Parameters<PlainBytes>[1], total: number): Step {
   };
 }
 
-/** What is read of a file at once. */
+/** The size of one read from a file. */
 const WINDOW = 256 * 1024;
 
 type Stretches = Parameters<PlainBytes>[0];
 
-/** Bytes of the backup, and where they begin in it. */
+/** Bytes of the backup, and their offset. */
 interface Window {
   start: number;
   bytes: Buffer;
@@ -113,7 +113,7 @@ async function readInPlace(path: string, stretches: Stretches, step: Step): Prom
   }
 }
 
-/** Windows of a stream, which goes on only. */
+/** Returns a function that reads windows from a stream, forward only. */
 function onTheWay(stream: AsyncIterable<Buffer>, step: Step): (at: number) => Promise<Window> {
   const chunks = stream[Symbol.asyncIterator]();
   let end = 0;
@@ -129,7 +129,7 @@ function onTheWay(stream: AsyncIterable<Buffer>, step: Step): (at: number) => Pr
   };
 }
 
-/** @param windowAt gives one that has the byte at this place; an empty one where the backup has ended */
+/** @param windowAt returns a window that contains the byte at this offset, or an empty one at the end of the backup */
 async function fill(
   stretches: Stretches,
   windowAt: (at: number) => Promise<Window>,

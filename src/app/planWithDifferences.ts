@@ -15,11 +15,11 @@ import { readThrough } from './readThrough';
 import { scratchFiles } from './state/scratch';
 
 /**
- * A restore's plan; where the whole of a cluster is replaced that can be looked into, with what changes thing by thing.
- * The backup is still read only once.
+ * Plans a restore. If it replaces a whole cluster whose contents can be listed, the plan also counts the differences by
+ * object. The backup is still read only once.
  *
- * @param reads gives the parts of the backup that a reader asks for
- * @param folder for what was read
+ * @param reads creates the function that reads byte ranges of the backup
+ * @param folder for temporary files
  */
 export async function planWithDifferences(
   source: StoredSource,
@@ -54,7 +54,7 @@ export async function planWithDifferences(
       : liveContents(parts, scratch, context);
     const live = await held.catch((error: unknown) => {
       throwIfCancelled(context.signal);
-      // The plan holds without it, e.g. for a cluster that has lost its leader.
+      // The plan is valid without the comparison, for example for a cluster that has lost its leader.
       context.log.info(`The cluster could not be compared: ${toErrorInfo(error).message}`);
     });
     if (live === undefined) return plan;
@@ -69,10 +69,13 @@ export async function planWithDifferences(
   }
 }
 
-/** What is larger would have a person wait for it. */
+/** Comparing a larger backup would keep the user waiting. */
 const MOST_COMPARED = 1e9;
 
-/** The newest good backup of the cluster, if it is another one: it stands for a cluster that can't be looked into. */
+/**
+ * Returns the cluster's newest verified backup, unless that is the source. It represents a cluster whose live contents
+ * can't be read.
+ */
 async function newestOther(
   { vault, name }: ClusterParts,
   { backup }: StoredSource,

@@ -20,7 +20,7 @@ import type { ResolvedCluster } from './resolvedCluster';
 import type { Runtime, Recorded } from './runtime';
 import { vaultOptions } from './vaultOptions';
 
-/** A cluster's folder in a vault: what needs no connection and no secret. */
+/** A cluster's folder in a vault. Using it needs no connection and no secret. */
 export interface VaultPlace {
   /** Absolute folder of the vault. */
   vault: string;
@@ -29,8 +29,8 @@ export interface VaultPlace {
 }
 
 /**
- * The backups that a policy is about: a cluster's folder in a vault, or those of the side on which the policy's mode
- * keeps them, for which the cluster may have to be asked.
+ * Where a policy's backups are: a cluster's folder in a vault, or wherever the policy's mode stores them, which may
+ * need a connection to the cluster.
  */
 export type PolicyPlace = VaultPlace | { cluster: ResolvedCluster; mode?: string | undefined };
 
@@ -43,11 +43,11 @@ type PruneParams = Recorded &
 
 interface CheckParams extends Recorded, VaultPlace, Pick<CheckRun, 'id' | 'rhythm'> {
   decryption: DecryptionSecrets;
-  /** Bytes a second. */
+  /** Bytes per second. */
   rate?: number | undefined;
 }
 
-/** What a policy has done: by a person, or by the agent. */
+/** Operations that apply a policy, for a user or for the agent. */
 export function createPolicyOperations({ options, record, onCluster, threaded }: Runtime) {
   const vaultOf = ({ vault }: Pick<VaultPlace, 'vault'>, { log }: RunContext) =>
     openFolderVault(vaultOptions(vault, log));
@@ -67,9 +67,10 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
     planPrune: plan,
 
     /**
-     * Deletes it; with `plan`, nothing that it does not name. An activity only where something goes, or is held up.
+     * Deletes what the policy does not keep; with `plan`, only backups in that plan. An activity is recorded only if a
+     * backup is deleted or pruning is blocked.
      *
-     * @param p `known`: what has held it up before; as long as that does, it is no activity again
+     * @param p `known`: the code that blocked pruning before, which is not recorded again
      */
     async prune({ activityId, ...p }: PruneParams, context: RunContext): Promise<PruneResult> {
       const now = await plan(p, context);
@@ -84,7 +85,7 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
         id: activityId,
         cluster: p.cluster,
         subject: going === 1 ? '1 backup' : `${going === 0 ? 'no' : going} backups`,
-        // A person was shown a plan.
+        // A plan means that a user started this.
         scheduled: shown === undefined,
       };
       const failure = ({ stopped: by }: PruneResult) => by && toErrorInfo(pruneStopped(by));
@@ -101,8 +102,8 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
       ),
 
     /**
-     * A backup by a schedule, into the vault or on the platform. Under the cluster's lock it looks whether one
-     * was begun since then, and makes none if so: undefined, and no activity. Gives the backup's id.
+     * Makes a scheduled backup, into the vault or on the platform, and returns its ID. If it finds under the cluster's
+     * lock that one was started in the meantime, it returns undefined and records no activity.
      */
     scheduledBackup: onCluster(
       (parts, run: Recorded & ScheduledRun & { cluster: ResolvedCluster }, context) => {
@@ -115,15 +116,16 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
     ),
 
     /**
-     * The backups of a cluster as its policy sees them: those of the side on which the mode keeps them, where a cluster is
-     * given; those of a vault, which takes no secret, else.
+     * Lists the backups that a policy applies to. With a cluster, its mode decides between vault and platform. With a
+     * vault, no secret is needed.
      */
     policyBackups: (p: PolicyPlace, context: RunContext) =>
       onSide(p, context, (side) => policyBackups(side, context)),
 
     /**
-     * Reads a backup back and keeps what was found in its manifest, as the agent does it: slowly, and where it can't be
-     * opened here (the private key is elsewhere) by the sum of what lies on the disk. Undefined where another is at it.
+     * Verifies a backup at a limited rate and saves the result in its manifest. If the private key is not on this
+     * machine, only the checksum of the stored file is verified. Returns undefined if another process is already
+     * verifying.
      */
     async scheduledCheck({ activityId, decryption, rate, ...p }: CheckParams, context: RunContext) {
       const check = async (backup: Backup, c: RunContext) => {

@@ -8,18 +8,18 @@ import type { DecryptionSecrets, RunContext, SnapshotChecker } from '../core/por
 import { VERSION } from '../core/version';
 import { encryptor } from './parts';
 
-/** What reading an archive to its end told. */
+/** The result of reading a backup to its end. */
 export interface ReadThrough {
   encryption: PlainSource['encryption'];
   verification: Verification;
-  /** Set for a damaged archive: what is wrong with it. */
+  /** The damage, if the backup is damaged. */
   error?: ErrorInfo;
 }
 
 /**
- * Reads a stored archive to its end through a checker, which keeps what it found; damage is part of the result.
+ * Streams a whole backup through a checker, which keeps its findings. Damage is returned, not thrown.
  *
- * @throws `core.needsPassphrase`, `core.needsKey`, `openpgp.*` but `openpgp.damaged`, what the disk says
+ * @throws `core.needsPassphrase`, `core.needsKey`, `openpgp.*` except `openpgp.damaged`, and file system errors
  */
 export async function readThrough(
   stored: StoredSource,

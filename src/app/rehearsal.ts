@@ -43,18 +43,18 @@ import type { Runtime, Recorded } from './runtime';
 import { scratchFiles } from './state/scratch';
 import { vaultOptions } from './vaultOptions';
 
-/** Stands in for the values of secrets, in base64: the engine of a rehearsal does not get the real ones. */
+/** Replaces the values of secrets, in base64. A rehearsal's engine never gets the real ones. */
 const PAYLOAD = Buffer.from('rehearsal').toString('base64');
 
 interface RehearseParams extends Recorded {
   source: SourceRef;
   decryption: DecryptionSecrets;
-  /** The configured one, which may say where its rehearsals are. */
+  /** The cluster's configuration, which may name a host for rehearsals. */
   cluster?: Pick<ClusterConfig, 'name' | 'system' | 'connection' | 'policy'> | undefined;
   scheduled?: boolean | undefined;
 }
 
-/** A backup restored into a system of its own, to see that it can be. */
+/** Operations that restore a backup into a temporary system, to prove that it can be restored. */
 export function createRehearsal({ options, record, onCluster, asActivity, threaded }: Runtime) {
   async function run(
     stored: StoredSource,
@@ -99,7 +99,7 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
           encryption: { kind: 'none' },
           decryption,
         } as const;
-        // Nothing of this machine's environment says where it leads.
+        // This machine's environment variables are left out, so that they can't redirect the connection.
         await withParts(cluster, { ...options, env: system.env ?? {} }, log, async (parts) => {
           const all = threaded({ ...parts, decryption });
           const backup = reader.contents();
@@ -150,10 +150,11 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
 
   return {
     /**
-     * Starts an empty system, restores the backup into it, compares all that both hold, and throws the system away. What
-     * was found stands in the backup's manifest. The cluster is at most asked whether that system is its own.
+     * Starts an empty system, restores the backup into it, compares the contents of both, and deletes the system. The
+     * result is saved in the backup's manifest. The cluster is contacted at most to check that it is not the temporary
+     * system.
      *
-     * @throws `core.unsupported` for a system that can't be started here; what keeps the system from starting
+     * @throws `core.unsupported` if the system can't run on this machine, or the error that kept it from starting
      */
     async rehearse(params: RehearseParams, context: RunContext) {
       const { activityId, source, decryption, cluster: config, scheduled } = params;
@@ -203,11 +204,11 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
     },
 
     /**
-     * A plan for `restore` of a backup that the platform keeps, into a new place that stays until it is removed. It may cost
-     * money, so it is done by hand only.
+     * Plans the `restore` of a backup on the platform into a new environment, which stays until it is removed. That may
+     * cost money, so it is never scheduled.
      *
-     * @param p.ref left out: the backup that a rehearsal is about as a rule
-     * @throws `core.unsupported` where the platform can only replace existing data
+     * @param p.ref if absent, the platform's default backup for a rehearsal
+     * @throws `core.unsupported` if the platform can only replace existing data
      */
     planHostedRehearsal: onCluster(async (parts, p: { ref?: HostedRef | undefined }, context) => {
       const rehearsal = await parts.adapter.hosted?.().rehearsal?.(p.ref, context);
@@ -218,7 +219,7 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
       return { ...plan, rehearsedIn: place };
     }),
 
-    /** Removes a place that a rehearsal made. */
+    /** Removes an environment that a rehearsal created. */
     removeRehearsal: asActivity(
       async (parts, { place }: { place: string }, c) => {
         const hosted = parts.adapter.hosted?.();
@@ -230,13 +231,13 @@ export function createRehearsal({ options, record, onCluster, asActivity, thread
   };
 }
 
-/** Tells the seconds since it was made, to a tenth. */
+/** Returns a function that gives the elapsed seconds, rounded to a tenth. */
 function stopwatch(): () => number {
   const begun = performance.now();
   return () => Math.round((performance.now() - begun) / 100) / 10;
 }
 
-/** Where the configuration wants it; its own connection holds no secret there. */
+/** Returns the configured host for rehearsals, with the cluster's connection but without its secrets. */
 function placeOf(config: RehearseParams['cluster']): ScratchPlace | undefined {
   const host = config?.policy?.drill?.host;
   if (config === undefined || host === undefined) return undefined;
@@ -254,14 +255,14 @@ function nothingRestored({ name }: StoredSource, notes: readonly string[]) {
   });
 }
 
-/** What says something of the backup, and not of what it was tried with. */
+/** Whether an error is caused by the backup, and not by the temporary system. */
 function isFinding(error: unknown): boolean {
   const codes =
     /^(snapshot|verify)\.|^openpgp\.damaged$|^core\.(notRestorable|checkAfterRestore|restoreIncomplete)$/;
   return isClusterBackupError(error) && codes.test(error.code);
 }
 
-/** The plan of a restore where all is accepted, as the system is thrown away; secrets get a payload of ours. */
+/** Plans a restore with all warnings accepted, because the system is temporary. Secrets get a placeholder value. */
 async function answeredPlan(
   stored: StoredSource,
   parts: ClusterParts,
@@ -281,7 +282,7 @@ async function answeredPlan(
     for (const { acceptable, code } of [...changes, ...items]) {
       if (acceptable === true && code !== undefined && !bounds.includes(code)) accept.add(code);
     }
-    // What can't be done here at all is left out, and named.
+    // Changes that are impossible here are left out, and listed in the result.
     const impossible = changes.filter(({ chosen, action }) => chosen && action === 'cannot');
     const choices = {
       ...wanted,
@@ -298,11 +299,11 @@ async function answeredPlan(
   return { plan, payloads };
 }
 
-/** Whether it is in the system once the plan is carried out. */
+/** Whether the object is in the system after the plan has run. */
 const isThere = (change: PlannedChange): boolean =>
   isActive(change) || (change.chosen && change.action === 'leave');
 
-/** What a system restored as a whole holds otherwise than the backup. */
+/** Returns the differences between a fully restored system and the backup. */
 async function differencesOf(
   backup: Contents,
   live: Contents,
@@ -315,7 +316,10 @@ async function differencesOf(
     .map(({ change, path }) => `${path} (${change})`);
 }
 
-/** Things of the restored objects that are not in the system as the backup has them; it has some of its own besides. */
+/**
+ * Returns the restored objects that are missing or changed in the system. The system's own additional objects are
+ * ignored.
+ */
 async function missingFrom(
   live: Contents,
   backup: Contents,
@@ -336,7 +340,7 @@ async function missingFrom(
   return found;
 }
 
-/** Whether a thing is one of these objects, or lies in one. */
+/** Whether a path is one of these objects, or is inside one. */
 function isOf(path: string, ids: ReadonlySet<string>): boolean {
   for (let end = path.indexOf('/'); end >= 0; end = path.indexOf('/', end + 1)) {
     if (ids.has(path.slice(0, end))) return true;

@@ -12,7 +12,7 @@ import type {
 } from '../core/ports';
 import { readSmallFile, whyUnreadable } from '../vault/smallFile';
 
-/** A cluster with its secrets looked up: what operations take. Plain data; never stored or logged. */
+/** A cluster with its secrets looked up, as operations need it. It is plain data, and is never stored or logged. */
 export interface ResolvedCluster {
   connected: ConnectedCluster;
   /** Absolute folder. */
@@ -100,7 +100,7 @@ async function resolveEncryption(
 }
 
 /**
- * A key file as it is, armoured or binary.
+ * Reads a key file unchanged, armored or binary.
  *
  * @throws `config.unreadable`
  */

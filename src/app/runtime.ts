@@ -11,12 +11,12 @@ import type { ResolvedCluster } from './resolvedCluster';
 import { openActivityFolder } from './state/activityFolder';
 import { threadedFormat } from './workers/threadedFormat';
 
-/** Operations that are recorded as activities take the activity's id from the caller that wants to cancel it. */
+/** A caller that wants to cancel a recorded operation passes the ID for its activity. */
 export interface Recorded {
   activityId?: string | undefined;
 }
 
-/** What the activity log says about an operation. */
+/** The description of an operation in the activity log. */
 interface Recording extends Pick<Activity, 'kind'> {
   subject?: string | undefined;
   /** A policy started it. */

@@ -4,15 +4,16 @@ import { throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { Contents, RunContext, Thing } from '../core/ports';
 import { open, rm } from '../vault/patient';
 
-/** What stands in a name of a file on no system, or has a meaning there. */
+/** Characters that are invalid in a file name, or have a special meaning in one. */
 const UNFIT = process.platform === 'win32' ? /[<>:"|?*\\]|[. ]$/g : /\\/g;
-/** Kinds of entries in a tar that are not made here: what they lead to lies elsewhere. */
+/** Tar entry types that are not created, because they point to something outside the backup. */
 const NO_FILES = new Set(['symlink', 'character', 'block', 'fifo']);
 
 /**
- * Writes what lies at a path, or below it, into a folder: with the names from the last part of the path on, readable by
- * their owner only. What the backup says of owners and modes is not taken over, and no link is made. An object with
- * the name of a folder gets its kind as an ending: the definition of the volume `data` becomes `data.volume`.
+ * Saves the object at a path, or all objects below it, into a folder. Names start at the last part of the path, and
+ * only the owner can read the files. Owners and modes from the backup are ignored, and no links are created. An object
+ * with the same name as a folder gets its kind as an extension: the definition of the volume `data` becomes
+ * `data.volume`.
  */
 export async function saveThings(
   contents: Contents,
@@ -58,7 +59,10 @@ export async function saveThings(
   return { saved, left };
 }
 
-/** One part of a path that leads nowhere else; an empty one stands between two slashes, or after the last. */
+/**
+ * Escapes one path segment so that it can't leave its folder. A segment is empty between two slashes, or after the
+ * last.
+ */
 function fileName(part: string): string {
   const name = part.replace(UNFIT, escaped);
   return /^\.{0,2}$/.test(name) ? name.replaceAll('.', '%2E') || '%2F' : name;
@@ -80,7 +84,7 @@ async function write(path: string, thing: Thing, signal: AbortSignal): Promise<v
     }
     await file.close();
   } catch (error) {
-    // No half of a file is left.
+    // Leave no partial file behind.
     await file.close().catch(() => undefined);
     await rm(path, { force: true });
     throw error;

@@ -6,13 +6,12 @@ import { openScratch } from './state/scratch';
 import { userFolders } from './userFolders';
 import { atMinimumRate } from '../vault/reader';
 
-/** Means standard input where a file is named, on the command line and in a `SourceRef`. */
+/** The file name that means standard input, on the command line and in a `SourceRef`. */
 export const STDIN = '-';
 
-/** Bytes that are read again at once. */
 const PIECE = 1 << 18;
 
-/** What came of it so far: it comes once, and a restore reads its backup twice. */
+/** The input so far. Standard input can be read only once, but a restore reads its backup twice. */
 interface Kept {
   scratch: Scratch;
   size: number;
@@ -22,7 +21,7 @@ interface Kept {
 
 let known: Kept | undefined;
 
-/** Standard input as a source. Its size is known once all of it was read. */
+/** Returns standard input as a source. Its size is known only after it was read completely. */
 export function stdinSource(): StoredSource {
   const kept = (known ??= {
     scratch: openScratch(join(userFolders(process.env).state, 'scratch')),

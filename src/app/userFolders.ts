@@ -3,7 +3,7 @@ import envPaths from 'env-paths';
 import { isAbsolute, join } from 'node:path';
 import { homeFolder } from '../core/home';
 
-/** Name of the configuration file, wherever it lies. */
+/** The name of every configuration file. */
 export const CONFIG_FILE = 'cluster-backup.jsonc';
 
 export interface UserFolders {
@@ -11,18 +11,18 @@ export interface UserFolders {
   configFile: string;
   /** Default vault. */
   vault: string;
-  /** The journal of activities. */
+  /** The activity log. */
   activities: string;
-  /** What adapters keep so that it outlives a crash. */
+  /** State that must survive a crash. */
   state: string;
 }
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * The user's folders, as the platform has them.
+ * Returns the user's folders, by the conventions of the operating system.
  *
- * @param env `CLUSTER_BACKUP_HOME` puts all of them into one folder, e.g. for a service or a test
+ * @param env `CLUSTER_BACKUP_HOME` puts them all into one folder, for example for a service or a test
  */
 export function userFolders(env: Environment): UserFolders {
   const home = env.CLUSTER_BACKUP_HOME;
@@ -44,13 +44,13 @@ export function userFolders(env: Environment): UserFolders {
   };
 }
 
-/** `~/snap/code/227/…`: belongs to one revision of a snap, and is deleted with it. */
+/** Matches folders like `~/snap/code/227/…`, which belong to one revision of a snap and are deleted with it. */
 const OF_SNAP = /\/(snap|\.snap\/data)\/[^/]+\/(x?\d+|common|current)(\/|$)/;
 
 /**
- * VS Code as a snap sets `XDG_DATA_HOME` to a folder of its revision, and keeps the user's own value in another variable
- * (microsoft/vscode, resources/linux/snap/electron-launch). The vault has to outlive the snap, and terminals have to find
- * the same one.
+ * The VS Code snap sets `XDG_DATA_HOME` to a folder of its revision, and keeps the user's value in another variable
+ * (microsoft/vscode, resources/linux/snap/electron-launch). The vault must outlive the snap, and terminals must find
+ * the same vault.
  *
  * @param home absolute
  */

@@ -28,10 +28,10 @@ interface Owner {
   system: string;
 }
 
-/** What is done to the files of a vault, whatever they hold. */
+/** Operations on the files of a vault, of any format. */
 export function createVaultOperations({ record }: Runtime) {
   return {
-    /** Adopts what was dropped into a vault by hand, and cleans up after crashed writers. */
+    /** Imports files that were put into a vault by hand, and cleans up after crashed writers. */
     async tidyVault(params: { vault: string; clusters: Owner[] }, context: RunContext) {
       const { vault: folder, clusters } = params;
       const vault = openFolderVault(vaultOptions(folder, context.log));
@@ -39,12 +39,12 @@ export function createVaultOperations({ record }: Runtime) {
       const adopted: string[] = [];
       for (const stray of await vault.strays()) {
         const only = clusters.length === 1 ? clusters[0] : undefined;
-        // A file that belongs to none of the clusters we know is left alone.
+        // A file that belongs to no known cluster is left alone.
         const owner = stray.cluster === undefined ? only : clusterOfFolder(clusters, stray.cluster);
         if (owner === undefined) continue;
         const definition = systemById(owner.system);
         if (definition === undefined) continue;
-        // What others lay down there under a name that tells nothing is none of ours.
+        // A file with a generic name is imported only if its content is a backup.
         const isTold = formatOfFile(stray.path) !== undefined;
         if (!isTold && !(await isLoose(stray.path, definition))) continue;
         const source = await fileSource(stray.path);
@@ -55,14 +55,14 @@ export function createVaultOperations({ record }: Runtime) {
           (c) => adoptFile(source, stray.path, vault, adoption, c),
           (backup) => backup.manifest.id,
         );
-        // One that was only touched is what it was.
+        // A file that was only touched keeps its ID, and is not reported as imported.
         if (manifest.id !== stray.former?.id) adopted.push(stray.path);
       }
       return { adopted, removed };
     },
 
     /**
-     * Copies a file from elsewhere into the vault, and reads it: it is a backup of that cluster then, a damaged one too.
+     * Copies a file into the vault and reads it. It becomes a backup of the cluster, even if it is damaged.
      *
      * @throws `vault.exists`, `vault.locked`
      */
@@ -94,7 +94,7 @@ export function createVaultOperations({ record }: Runtime) {
           throw vaultError(error, `Copying ${path} into the vault`, target, 'write');
         }
       };
-      // Without the lock, what is half copied would be cleared away as a crash's.
+      // Without the lock, the partial copy would be deleted as the leftover of a crash.
       const run = async (c: RunContext) => holding(await vault.lock(name, 'adopt'), c, adopt);
       const about = { kind: 'adopt', id: activityId, cluster: name, subject: source.name } as const;
       return record(about, context, run, ({ manifest }) => manifest.id);
@@ -113,7 +113,7 @@ export function createVaultOperations({ record }: Runtime) {
   };
 }
 
-/** How a file is read that becomes a backup of this cluster. */
+/** Returns the options for importing a file as a backup of this cluster. */
 async function adoptionOf(source: StoredSource, { name, system }: Owner): Promise<AdoptOptions> {
   return {
     system,
@@ -124,9 +124,9 @@ async function adoptionOf(source: StoredSource, { name, system }: Owner): Promis
 }
 
 /**
- * Copies a backup's file as it is stored, checked against the manifest on the way.
+ * Copies a backup's file as it is stored, and verifies it against the manifest.
  *
- * @throws `verify.storedHash` when the bytes are not those of the manifest; nothing is left then
+ * @throws `verify.storedHash` if the bytes don't match; no file is left behind
  */
 async function copyOut(
   source: StoredSource & { backup: Backup },
@@ -143,9 +143,9 @@ async function copyOut(
 }
 
 /**
- * Copies stored bytes to a partial file, synced, then renamed. Readable by its owner only.
+ * Copies stored bytes to a partial file, syncs it and renames it. Only the owner can read it.
  *
- * @param check told their SHA-256 before the file gets its name; where it throws, nothing is left
+ * @param check receives the SHA-256 before the rename; if it throws, no file is left behind
  */
 async function copyWhole(
   source: StoredSource,

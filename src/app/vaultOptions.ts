@@ -6,10 +6,13 @@ import { openKnownVaults } from './state/knownVaults';
 import type { FolderVaultOptions } from '../vault/folderVault';
 import { userFolders } from './userFolders';
 
-/** Endings of what is encrypted. */
+/** The suffixes of plain and encrypted files. */
 const SEALED = ['', '.gpg', '.pgp'];
 
-/** File endings a vault takes as backups: each system's own, plain and encrypted, and those that do not tell. */
+/**
+ * Returns the file endings that a vault accepts as backups: each system's own, plain and encrypted, and the generic
+ * ones.
+ */
 export function backupEndings(): string[] {
   return systems.flatMap(({ format, capabilities: { looseEndings = [] } }) => [
     ...(format === undefined ? [] : [format.ending, `${format.ending}.gpg`]),
@@ -17,7 +20,7 @@ export function backupEndings(): string[] {
   ]);
 }
 
-/** Whether a file of a vault is one that a system leaves under an ending that does not tell. */
+/** Whether a file with a generic ending is a backup of this system, judged by its content. */
 export async function isLoose(path: string, { format, capabilities }: SystemDefinition) {
   const plain = basename(path).replace(/\.(gpg|pgp)$/, '');
   const ending = /\.[^.]*$/.exec(plain)?.[0] ?? '';
@@ -27,9 +30,9 @@ export async function isLoose(path: string, { format, capabilities }: SystemDefi
 }
 
 /**
- * How every caller opens a vault.
+ * Returns the options with which all callers open a vault.
  *
- * @param state where this user's state lies; what is known of vaults is in it
+ * @param state this user's state folder, which contains the known vaults
  */
 export function vaultOptions(
   folder: string,

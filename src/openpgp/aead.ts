@@ -18,7 +18,7 @@ const modes: ReadonlyMap<number, Mode> = new Map([
   [1, { nonceBytes: 16, openers: eax }],
   [2, { nonceBytes: 15, openers: ocb }],
   [3, gcmMode],
-  // So openpgp.js 4 and 5 numbered it.
+  // The number that openpgp.js 4 and 5 used.
   [100, gcmMode],
 ]);
 
@@ -27,7 +27,7 @@ const SALT = 32;
 const NUMBER = 8;
 
 /**
- * Decrypts as the bytes come. Only when the generator has ended without an error is it known that nothing was changed.
+ * Decrypts an AEAD packet as a stream. The data is authenticated only when the generator ends without an error.
  *
  * @param source the packet's body
  * @throws `openpgp.damaged`, `openpgp.unsupported`
@@ -45,7 +45,7 @@ export async function* openChunks(
       message: `The backup is encrypted in an unknown mode (number ${modeNumber}).`,
     });
   }
-  // A session key comes with a check of its own here: the first is the right one.
+  // These session keys are already authenticated, so the first one that fits is right.
   const sessionKey = sessionKeys.find(({ data }) => fits(cipher, data));
   if (sessionKey === undefined) throw damagedBody();
   const prefix = Buffer.concat([Uint8Array.of(0xc0 | tag), head]);
@@ -58,7 +58,7 @@ export async function* openChunks(
   let total = 0;
   let index = 0;
   for (; ; index++) {
-    // What is left once there is no more chunk: the last tag.
+    // After the last chunk, only the final tag is left.
     if ((await source.peek(TAG + 1)).length <= TAG) break;
     const numbered = isNew ? prefix : Buffer.concat([prefix, numberOf(index)]);
     const opener = openers(nonceOf(index), numbered);
@@ -79,7 +79,9 @@ export async function* openChunks(
   if (end.end(await source.exactly(TAG)) === undefined) throw damagedBody();
 }
 
-/** RFC 9580: key and nonce come of session key and salt, and the nonce ends in the chunk's number. */
+/**
+ * RFC 9580: the key and the nonce are derived from the session key and the salt. The nonce ends with the chunk's index.
+ */
 function derived(sessionKey: Uint8Array, salt: Buffer, info: Buffer, nonceBytes: number) {
   const keyBytes = sessionKey.length;
   const length = keyBytes + nonceBytes - NUMBER;
@@ -91,7 +93,7 @@ function derived(sessionKey: Uint8Array, salt: Buffer, info: Buffer, nonceBytes:
   };
 }
 
-/** The draft: the chunk's number goes into the last bytes of the one nonce. */
+/** In the draft, the chunk's index is XORed into the last bytes of the nonce. */
 function xorOf(nonce: Buffer) {
   return (index: number): Buffer => {
     const own = Buffer.from(nonce);

@@ -3,16 +3,16 @@ import { endsEarly } from './byteSource';
 
 const BEGIN = '-----BEGIN PGP MESSAGE-----';
 const LONGEST_LINE = 1 << 16;
-/** Bytes in a row without encrypted data: headers, empty lines and text after the end. */
+/** The limit for consecutive bytes without encrypted data: headers, empty lines and trailing text. */
 const MOST_OTHER_BYTES = 4 << 20;
 
-/** In UTF-16, as PowerShell writes what a program prints, each letter has a zero beside it. */
+/** Drops the zero bytes of UTF-16, in which PowerShell saves a program's output. */
 function textOf(bytes: Uint8Array): string {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
   return text.includes('\0') ? text.replaceAll('\0', '') : text;
 }
 
-/** Whether the bytes begin an ASCII-armoured message; 64 are enough to tell. */
+/** Whether the bytes start an ASCII-armored message. 64 bytes are enough. */
 export function isArmored(head: Uint8Array): boolean {
   // A byte-order mark may come first, in any encoding.
   return /^[\xEF\xBB\xBF\xFE\xFF]*\s*-----BEGIN PGP MESSAGE-----/.test(
@@ -21,8 +21,8 @@ export function isArmored(head: Uint8Array): boolean {
 }
 
 /**
- * Takes the armour off, RFC 4880 section 6.2. Its checksum is not looked at: what is inside has a
- * stronger one. As with gpg, text may follow, another message may not.
+ * Removes the armor (RFC 4880 section 6.2). Its checksum is ignored, because the content has a stronger one. As with
+ * gpg, text may follow, but another message may not.
  *
  * @throws `openpgp.damaged`
  */
@@ -62,7 +62,7 @@ async function* linesOf(
     const lines = textOf(chunk).split('\n');
     lines[0] = rest + (lines[0] ?? '');
     rest = lines.pop() ?? '';
-    // Armour has short lines: this is something else.
+    // Armor has short lines, so this is other text.
     if (rest.length > LONGEST_LINE) lines.push(rest.slice(0, -BEGIN.length));
     if (rest.length > LONGEST_LINE) rest = rest.slice(-BEGIN.length);
     yield { lines: lines.map((line) => line.trimEnd()), bytes: chunk.length };

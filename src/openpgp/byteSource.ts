@@ -1,9 +1,9 @@
 import { openpgpErrors } from './errors';
 
-/** The most that is decrypted at once: each step on the way may hold a piece. */
+/** The maximum that is decrypted at once. Each stage of the pipeline may buffer one chunk. */
 export const PIECE = 1 << 18;
 
-/** Reads bytes from chunks of any size, none copied that need not be. */
+/** Reads bytes from chunks of any size, and copies only when necessary. */
 export class ByteSource {
   private held: Buffer = Buffer.alloc(0);
   private readonly chunks: AsyncIterator<Uint8Array>;
@@ -12,13 +12,13 @@ export class ByteSource {
     this.chunks = chunks[Symbol.asyncIterator]();
   }
 
-  /** The next bytes without taking them; fewer than `count` only at the end. */
+  /** Returns the next bytes without consuming them. Returns fewer than `count` only at the end. */
   async peek(count: number): Promise<Buffer> {
     await this.hold(count);
     return this.held.subarray(0, count);
   }
 
-  /** @throws `openpgp.damaged` when there are fewer */
+  /** @throws `openpgp.damaged` if fewer bytes are left */
   async exactly(count: number): Promise<Buffer> {
     await this.hold(count);
     if (this.held.length < count) throw endsEarly();
@@ -30,20 +30,20 @@ export class ByteSource {
     return (await this.exactly(1)).readUInt8(0);
   }
 
-  /** Some bytes, at most `limit`; undefined at the end. */
+  /** Reads up to `limit` bytes. Returns undefined at the end. */
   async some(limit: number): Promise<Buffer | undefined> {
     await this.hold(1);
     return this.held.length === 0 ? undefined : this.take(Math.min(limit, this.held.length));
   }
 
-  /** As `some`, but never of the last `kept` bytes. */
+  /** As `readSome`, but never returns the last `kept` bytes of the input. */
   async someBefore(kept: number, limit: number): Promise<Buffer | undefined> {
     await this.hold(kept + 1);
     const free = this.held.length - kept;
     return free > 0 ? this.take(Math.min(limit, free)) : undefined;
   }
 
-  /** All that is left, in chunks of at most `limit` bytes. */
+  /** Yields the remaining bytes, in chunks of at most `limit` bytes. */
   async *rest(limit = Infinity): AsyncGenerator<Buffer, void, undefined> {
     for (;;) {
       const chunk = await this.some(limit);

@@ -2,11 +2,11 @@ import { createDecipheriv, getCiphers } from 'node:crypto';
 import { openpgpErrors } from './errors';
 
 interface Cipher {
-  /** For people. */
+  /** For messages. */
   name: string;
   keyBytes: number;
   blockBytes: 8 | 16;
-  /** What Node's ciphers of this kind begin with; missing where it has none. */
+  /** The prefix of Node's names for this cipher. Absent if Node has none. */
   node?: string;
 }
 
@@ -29,16 +29,16 @@ export const AES256 = 9;
 
 type Mode = 'cfb' | 'ecb' | 'cbc' | 'ctr' | 'gcm';
 
-/** Node's name for it, where this Node has it: VS Code for the desktop brings AES and little else. */
+/** Returns Node's name for the cipher, if this runtime has it. Desktop VS Code has AES and little else. */
 function nodeName(cipher: Cipher | undefined, mode: Mode): string | undefined {
   const name = cipher?.node === undefined ? undefined : `${cipher.node}-${mode}`;
   return name !== undefined && getCiphers().includes(name) ? name : undefined;
 }
 
 /**
- * A cipher by its number.
+ * Looks up a cipher by its number.
  *
- * @throws `openpgp.unsupported` when this Node does not have it
+ * @throws `openpgp.unsupported` if this runtime does not have it
  */
 export function cipherOf(algorithm: number, mode: Mode) {
   const cipher = ciphers.get(algorithm);
@@ -74,17 +74,17 @@ export function cfbDecipher(algorithm: number, key: Uint8Array) {
 }
 
 /*
- * What newer programs write, and we only read, as gpg 2.2 could not: the AEAD packet of gpg 2.4 (tag 20,
- * draft-ietf-openpgp-rfc4880bis section 5.16) and version 2 of the protected one (RFC 9580 section 5.13.2). Both hold
- * chunks with a tag after each, and a last tag over the length of it all.
+ * Newer programs write two AEAD formats, which we only read because gpg 2.2 can't: the AEAD packet of gpg 2.4 (tag 20,
+ * draft-ietf-openpgp-rfc4880bis section 5.16) and version 2 of the protected packet (RFC 9580 section 5.13.2). Both
+ * contain chunks with a tag after each, and a final tag over the total length.
  */
 
-/** Decrypts one chunk. Its bytes are released before its tag is looked at. */
+/** Decrypts one chunk. Its bytes are returned before its tag is verified. */
 export interface ChunkOpener {
   update(bytes: Buffer): Buffer;
-  /** The last bytes; undefined when the tag is wrong. */
+  /** Returns the last bytes, or undefined if the tag is wrong. */
   end(tag: Buffer): Buffer | undefined;
 }
 
-/** Openers of one key: each chunk has a nonce and associated data of its own. */
+/** Creates the decryptors for one key. Each chunk has its own nonce and associated data. */
 export type ChunkOpeners = (nonce: Buffer, associated: Buffer) => ChunkOpener;

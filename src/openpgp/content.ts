@@ -5,18 +5,18 @@ import { openpgpErrors } from './errors';
 import { ByteSource } from './byteSource';
 import { readPacket, Tag, wholeBody, type Packet } from './packets';
 
-/** The head of the literal packet that holds the content: binary, no name, no time. RFC 4880 5.9. */
+/** The header of the literal packet: binary, without a name or a time (RFC 4880 section 5.9). */
 export const LITERAL_HEAD = Buffer.from([0x62, 0, 0, 0, 0, 0]);
 
 const CHUNK = 1 << 17;
-/** Signatures before the content. */
+/** The limit for signature packets before the content. */
 const MOST_PACKETS = 1000;
-/** Signatures and padding after the content. */
+/** The limit for signatures and padding after the content. */
 const MOST_TRAILING_BYTES = 64 << 20;
 
 /**
- * The content of a decrypted message: the literal data, unpacked where it was compressed. Signatures
- * are passed over. All of the message is read, so that its integrity check is reached.
+ * Yields the literal data of a decrypted message, decompressed if necessary. Signatures are skipped. The whole message
+ * is read, so that its integrity check runs.
  *
  * @throws `openpgp.damaged`, `openpgp.unsupported`
  */

@@ -6,8 +6,8 @@ import { double, xor } from './ocb';
 const BLOCK = 16;
 
 /**
- * EAX, for decrypting: openpgp.js 4 and 5 wrote it by default. It is counter mode, with CMAC (RFC 4493) over nonce,
- * associated data and encrypted bytes.
+ * Decrypts EAX, the default of openpgp.js 4 and 5: counter mode, with CMAC (RFC 4493) over the nonce, the associated
+ * data and the ciphertext.
  */
 export function eax(algorithm: number, key: Uint8Array): ChunkOpeners {
   const mac = cmac(cipherOf(algorithm, 'cbc').node, key);
@@ -30,13 +30,13 @@ export function eax(algorithm: number, key: Uint8Array): ChunkOpeners {
   };
 }
 
-/** CMAC of a block that holds a number, and what follows it. */
+/** Computes the CMAC of a block that contains a number, followed by the data. */
 function cmac(cbc: string, key: Uint8Array) {
   const zero = Buffer.alloc(BLOCK);
   const whole = double(createCipheriv(cbc, key, zero).update(zero));
   return (kind: number) => {
     const cipher = createCipheriv(cbc, key, zero).setAutoPadding(false);
-    // The last block is treated otherwise, and which is the last is known only at the end.
+    // The last block is treated differently, so one block is held back until the end.
     let held = Buffer.alloc(BLOCK);
     held[BLOCK - 1] = kind;
     const update = (bytes: Buffer): void => {

@@ -16,22 +16,22 @@ import { beginsMessage, emptyHead, readHead, type MessageHead } from './session'
 
 export { readPublicKeys, type PublicKeyInfo } from './recipients';
 
-/** 65,011,712 bytes are hashed for a passphrase: the most that the format can say, and gpg's own choice. */
+/** Hashes 65,011,712 bytes for a passphrase: the format's maximum, and gpg's default. */
 const S2K_COUNT = 255;
-/** Trying one takes up to a third of a second. gpg writes only one. */
+/** Each attempt takes up to a third of a second. gpg writes only one passphrase packet. */
 const MOST_PASSPHRASES = 16;
 
 export interface EncryptorOptions {
   /** For the validity of keys. */
   now?: () => Date;
-  /** How much is hashed for a passphrase, as the format codes it (RFC 4880 section 3.7.1.3). For tests. */
+  /** The S2K count in its coded form (RFC 4880 section 3.7.1.3). For tests. */
   s2kCount?: number;
 }
 
 /**
- * OpenPGP as gpg 2.2 reads and writes it: AES-256, iterated and salted S2K, an MDC, no compression.
- * Memory stays the same whatever the size. What `decrypt` gives is known to be unchanged only when
- * its stream has ended without an error.
+ * Creates an encryptor for OpenPGP as gpg 2.2 reads and writes it: AES-256, iterated and salted S2K, an MDC, no
+ * compression. It uses constant memory. The output of `decrypt` is authenticated only when its stream ends without an
+ * error.
  */
 export function createEncryptor(options: EncryptorOptions = {}): Encryptor {
   const { now = () => new Date(), s2kCount = S2K_COUNT } = options;
@@ -110,7 +110,7 @@ async function opened(
   });
 }
 
-/** Nothing may follow the message: what it would be, no check has covered. */
+/** Rejects data after the message, because no integrity check covers it. */
 async function* toItsEnd(content: AsyncIterable<Buffer>, source: ByteSource) {
   yield* content;
   if ((await source.peek(1)).length === 0) return;
@@ -120,12 +120,12 @@ async function* toItsEnd(content: AsyncIterable<Buffer>, source: ByteSource) {
 }
 
 interface SessionKeys {
-  /** One of them opens the data. */
+  /** The candidates. One of them decrypts the data. */
   keys: SessionKey[];
   by: 'passphrase' | 'key';
 }
 
-/** What the secrets give for this message: a private key first, else the passphrase, where it has both. */
+/** Returns the session keys that the secrets give. Private keys are tried before the passphrase. */
 async function sessionKeys(head: MessageHead, secrets: DecryptionSecrets): Promise<SessionKeys> {
   const { passphrase, privateKeys = [] } = secrets;
   const { forKeys, forPassphrases } = head;
@@ -134,7 +134,7 @@ async function sessionKeys(head: MessageHead, secrets: DecryptionSecrets): Promi
     try {
       return { keys: [await byPrivateKeys(head, secrets)], by: 'key' };
     } catch (error) {
-      // The passphrase may open it all the same.
+      // The passphrase may still work.
       if (byItsPassphrase === undefined) throw error;
     }
   }
@@ -176,7 +176,7 @@ async function detect(bytes: Uint8Array): ReturnType<Encryptor['detect']> {
   try {
     if (beginsMessage(await source.peek(1))) await readHead(source, head);
   } catch (error) {
-    // Where the bytes end, what was read before counts.
+    // If the bytes end early, the packets read so far are used.
     if (!isClusterBackupError(error)) throw error;
   }
   const keyIds = head.forKeys.map(({ keyId }) => keyId);
@@ -193,14 +193,14 @@ async function* chunksOf(
   }
 }
 
-/** A stream of the generator's bytes; when it is dropped, so is where they come from. */
+/** Returns a stream of the generator's bytes. Closing it destroys the source. */
 function streamOf(bytes: AsyncIterable<Uint8Array>, from: Readable): Readable {
-  // Piece by piece: a stream of bytes would join, and so copy, what has gathered.
+  // Object mode: a byte stream would concatenate, and so copy, the buffered chunks.
   const stream = Readable.from(bytes);
   return stream.once('close', () => from.destroy());
 }
 
-/** An error that comes before the first read is met there, and is not to end the process. */
+/** Keeps an error before the first read from crashing the process. The read still throws it. */
 function holdErrors(stream: Readable): void {
   stream.on('error', () => undefined);
 }

@@ -1,8 +1,8 @@
 import { errorTable } from '../core/errors';
 
-/** Encrypted backups, and the keys for them: docs/encryption.md. */
+/** Errors of encrypted backups and their keys. See docs/encryption.md. */
 export const openpgpErrors = errorTable('openpgp', {
-  /** A file in `publicKeys` holds no public key that can encrypt; the message names file and key. */
+  /** A file in `publicKeys` contains no public key that can encrypt. The message names the file and the key. */
   badKey: {
     category: 'usage',
     next: 'Use a public key that can encrypt: gpg --export --armor KEY-ID.',
@@ -12,21 +12,21 @@ export const openpgpErrors = errorTable('openpgp', {
     category: 'usage',
     next: 'Extend the key (gpg --quick-set-expire) and export it again, or use another one.',
   },
-  /** The file holds no private key, or only its stub. */
+  /** The file contains no private key, or only its stub. */
   badPrivateKey: {
     category: 'usage',
     next: 'Use the private key of a recipient: gpg --export-secret-keys --armor KEY-ID.',
   },
   /** The passphrase opens neither the backup nor the key. */
   wrongPassphrase: { category: 'refused', next: 'Try again with the right passphrase.' },
-  /** The encrypted file was cut or changed. */
+  /** The encrypted file was truncated or changed. */
   damaged: {
     category: 'failed',
     next: 'Do not restore it. Use another backup, or another copy of this file.',
   },
   /**
-   * A cipher that can't be read here, which the message names; a private key on a card; or a message without integrity
-   * protection.
+   * The cipher is not supported (the message names it), the private key is on a smart card, or the message has no
+   * integrity protection.
    */
   unsupported: {
     category: 'failed',

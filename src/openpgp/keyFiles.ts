@@ -3,7 +3,7 @@ import { messageOf } from '../core/errors';
 import type { KeySource } from '../core/ports';
 import type { openpgpErrors } from './errors';
 
-/** A key, and what it is called in messages: its id, whose it is, and the file it came in. */
+/** A key, and its name in messages: its ID, its owner and its file. */
 export interface NamedKey {
   key: Key;
   name: string;
@@ -12,10 +12,10 @@ export interface NamedKey {
 const BLOCK = /^(PUBLIC|PRIVATE) KEY BLOCK-----([\s\S]*?)-----END PGP \1 KEY BLOCK-----/;
 
 /**
- * All keys of a text or a file. Armour may stand in a mail or be indented, in any encoding that keeps ASCII readable;
- * a file may be binary.
+ * Reads all keys of a text or a file. Armor may be indented or quoted in an email, in any encoding that keeps ASCII
+ * readable. A file may also be binary.
  *
- * @throws what `bad` makes
+ * @throws the error that `createError` returns
  */
 export async function readKeys(
   source: KeySource,
@@ -49,15 +49,15 @@ function beginsKey([first = 0]: Uint8Array): boolean {
   return (first & 0x80) !== 0 && (tag === 5 || tag === 6);
 }
 
-/** Undefined for a key that has no end. */
+/** Decodes the armored key blocks. A block without an end gives undefined. */
 function unarmored(bytes: Uint8Array): (Buffer | undefined)[] {
-  // In UTF-16 each letter of armour has a zero beside it.
+  // In UTF-16, each character of the armor has a zero byte next to it.
   const text = Buffer.from(bytes).toString('latin1').replaceAll('\0', '');
   // Split first, so that a block without an end is not searched to the end of the file.
   return text.split('-----BEGIN PGP ').flatMap((part) => {
     const inner = BLOCK.exec(part)?.[2];
     if (inner === undefined) return /^(PUBLIC|PRIVATE) KEY/.test(part) ? [undefined] : [];
-    // Mail programs indent, and quote with ">". Headers hold a colon; the checksum begins with "=".
+    // Mail programs indent, and quote with ">". Headers contain a colon, and the checksum starts with "=".
     const lines = inner.split(/\r\n|\r|\n/).map((line) => line.replace(/^[>\s]+/, ''));
     return [Buffer.from(lines.filter((line) => !/^=|:/.test(line)).join(''), 'base64')];
   });

@@ -3,16 +3,15 @@ import { cipherOf } from './ciphers';
 import type { ChunkOpeners } from './ciphers';
 
 /*
- * OCB, RFC 7253, for decrypting. Written here since VS Code for the desktop has no OCB of its own, and openpgp.js sets
- * its cipher up for each 16 bytes. All blocks of a piece go through the cipher at once, which makes it as quick as
- * Node's own.
+ * OCB decryption (RFC 7253). It is implemented here because desktop VS Code has no OCB, and openpgp.js sets up its
+ * cipher for every 16 bytes. All blocks of a chunk go through the cipher at once, which makes it as fast as Node's own.
  */
 
 const BLOCK = 16;
 /** Words of 32 bits in a block. */
 const WORDS = 4;
 
-/** Doubles a block in the field that OCB and CMAC calculate in. */
+/** Doubles a block in the finite field of OCB and CMAC. */
 export function double(block: Uint8Array): Buffer {
   const doubled = Buffer.alloc(BLOCK);
   block.forEach((byte, i) => {
@@ -26,7 +25,7 @@ export function xor(a: Uint8Array, b: Uint8Array): Buffer {
   return Buffer.from(a.map((byte, i) => byte ^ (b[i] ?? 0)));
 }
 
-/** What depends on the key alone; gives an opener for each chunk. */
+/** Precomputes the values that depend only on the key, and returns a factory of chunk decryptors. */
 export function ocb(algorithm: number, key: Uint8Array): ChunkOpeners {
   const { node } = cipherOf(algorithm, 'ecb');
   const encipher = createCipheriv(node, key, null).setAutoPadding(false);
@@ -125,14 +124,14 @@ function padded(data: Uint8Array): Buffer {
   return block;
 }
 
-/** How many zeros a block's number ends with. */
+/** Counts the trailing zero bits of a block's index. */
 function zeros(index: number): number {
   // Past 2^32 blocks the lower half may be zero.
   const low = index | 0;
   return low === 0 ? 32 + zeros(index / 2 ** 32) : 31 - Math.clz32(low & -low);
 }
 
-/** A copy, as typed arrays of words may not begin anywhere. */
+/** Copies the bytes, because a typed array of words must be aligned. */
 function wordsOf(bytes: Uint8Array): Int32Array {
   const words = new Int32Array(bytes.length / 4);
   bytesOf(words).set(bytes);

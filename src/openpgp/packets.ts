@@ -15,7 +15,7 @@ export const Tag = {
   aeadProtected: 20,
 } as const;
 
-/** Packets that may come in parts, their length unknown at the start. */
+/** Packets that may have partial lengths, because their length is unknown at the start. */
 const streamed: readonly number[] = [
   Tag.compressed,
   Tag.unprotected,
@@ -42,12 +42,12 @@ export async function readPacket(source: ByteSource): Promise<Packet | undefined
   if ((header & 0x80) === 0) throw notAPacket();
   const isNew = (header & 0x40) !== 0;
   const tag = isNew ? header & 0x3f : (header & 0x3c) >> 2;
-  // The length is read here, so that a damaged header shows at once.
+  // The length is read here, so that a damaged header fails at once.
   const length = isNew ? await newLength(source, tag) : await oldLength(source, header & 3, tag);
   return { tag, body: readBody(source, tag, length) };
 }
 
-/** A packet that is held whole. @throws `openpgp.damaged` above `limit` bytes */
+/** Reads a packet's whole body into memory. @throws `openpgp.damaged` above `limit` bytes */
 export async function wholeBody({ body }: Packet, limit = 1 << 16): Promise<Buffer> {
   const parts: Buffer[] = [];
   let length = 0;
@@ -102,13 +102,13 @@ function notAPacket() {
   });
 }
 
-/** Bytes of each part of a packet we write; a power of two, by the format. */
+/** The size of each part of a written packet. The format requires a power of two. */
 const PART_BITS = 20;
 const PART = 1 << PART_BITS;
 
 /**
- * Writes a packet of unknown length in parts, RFC 4880 section 4.2.2.4. Nothing is copied: each part
- * comes as its pieces.
+ * Writes a packet of unknown length in parts (RFC 4880 section 4.2.2.4). Each part is yielded as a list of chunks, so
+ * nothing is copied.
  */
 export async function* streamPacket(
   tag: number,
@@ -133,7 +133,7 @@ export async function* streamPacket(
   yield [lengthOf(filled), ...part];
 }
 
-/** A packet held whole, with its header. */
+/** Returns a complete packet with its header. */
 export function writePacket(tag: number, body: Uint8Array): Buffer {
   return Buffer.concat([Buffer.from([0xc0 | tag]), lengthOf(body.length), body]);
 }

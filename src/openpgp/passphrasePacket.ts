@@ -13,8 +13,8 @@ import type { SessionKey } from './protectedData';
 import { openpgpErrors } from './errors';
 
 /*
- * The packet that opens a session key with a passphrase, version 4 (RFC 4880 section 5.3). Our own, as openpgp.js lays
- * all bytes out that it hashes for the passphrase: 65 MB, for each backup.
+ * The packet that encrypts a session key with a passphrase, version 4 (RFC 4880 section 5.3). It is implemented here
+ * because openpgp.js allocates all bytes that it hashes for the passphrase: 65 MB for each backup.
  */
 
 const VERSION = 4;
@@ -35,11 +35,11 @@ export function passphrasePacket(sessionKey: Uint8Array, passphrase: string, cou
 }
 
 /**
- * The session key that a passphrase gives. A wrong one may give one too, where the packet holds none and the
- * passphrase's own key is used: the data tells.
+ * Decrypts a session key with a passphrase. If the packet contains no key, the derived key is used, so a wrong
+ * passphrase is only detected when the data is decrypted.
  *
- * @param body of a packet that {@link passphrasePacket} or another program wrote
- * @returns undefined when the passphrase is wrong
+ * @param body of a packet that {@link writePassphrasePacket} or another program wrote
+ * @returns undefined if the passphrase is wrong
  * @throws `openpgp.unsupported`
  */
 export async function byPassphrase(
@@ -56,18 +56,18 @@ export async function byPassphrase(
   if (sealed.length === 0) return { cipher, data: key };
   const opened = cfbDecipher(cipher, key).decipher.update(sealed);
   const session = { cipher: opened.readUInt8(0), data: opened.subarray(1) };
-  // What a wrong passphrase gives may look like a key of some cipher.
+  // A wrong passphrase may produce something that looks like a key of some cipher.
   const likely = session.cipher === cipher || isReadable(session.cipher);
   return likely && fits(session.cipher, session.data) ? session : undefined;
 }
 
-/** Versions 5 and 6, of gpg 2.4 and RFC 9580: by openpgp.js, which knows Argon2. */
+/** Versions 5 (gpg 2.4) and 6 (RFC 9580) are left to openpgp.js, which supports Argon2. */
 async function byAuthenticated(body: Buffer, passphrase: string): Promise<SessionKey | undefined> {
   const cipher = body.readUInt8(body[0] === 5 ? 1 : 2);
   if (!isAes(cipher)) throw unreadableCipher(cipher);
   assertAffordable(body.subarray(body[0] === 5 ? 3 : 5));
   const { SymEncryptedSessionKeyPacket } = await import('openpgp');
-  // Its types hide what it holds.
+  // The library's types omit these members.
   const packet = new SymEncryptedSessionKeyPacket() as unknown as {
     read(bytes: Uint8Array): void;
     decrypt(passphrase: string): Promise<void>;
@@ -86,7 +86,7 @@ async function byAuthenticated(body: Buffer, passphrase: string): Promise<Sessio
   return { cipher, data: packet.sessionKey };
 }
 
-/** A file chooses the cost of Argon2. RFC 9580 section 3.7.1.4 recommends one pass over 2 GiB at most. */
+/** The file sets the cost of Argon2. RFC 9580 section 3.7.1.4 recommends at most one pass over 2 GiB. */
 function assertAffordable(s2k: Buffer): void {
   const [passes = 0, , exponent = 0] = s2k.subarray(17);
   const gibibytes = 2 ** (exponent - 20);
@@ -101,7 +101,7 @@ export interface S2k {
   /** Number of the hash, RFC 4880 section 9.4. */
   hash: number;
   salt: Uint8Array;
-  /** Bytes to be hashed; at least salt and passphrase once. */
+  /** The number of bytes to hash. The salt and the passphrase are hashed at least once. */
   count: number;
 }
 
@@ -119,9 +119,9 @@ const SHA256 = 8;
 const BLOCK = 64 * 1024;
 
 /**
- * Reads the specifier at the start of the bytes.
+ * Reads the S2K specifier at the start of the bytes.
  *
- * @returns the specifier and its length; undefined for a kind that is not known
+ * @returns the specifier and its length; undefined for an unknown type
  */
 function readS2k(bytes: Buffer): { s2k: S2k; length: number } | undefined {
   const [kind, hash = 0] = bytes;
@@ -131,13 +131,13 @@ function readS2k(bytes: Buffer): { s2k: S2k; length: number } | undefined {
   return { s2k: { hash, salt: bytes.subarray(2, Math.min(length, 10)), count }, length };
 }
 
-/** Bytes to be hashed, from the one octet that codes them. */
+/** Decodes the one-octet count into a number of bytes. */
 function countOf(coded: number): number {
   return (16 + (coded & 15)) * 2 ** ((coded >> 4) + 6);
 }
 
 /**
- * Salt and passphrase over and over, hashed, in little memory: up to 65 MB are hashed for a key.
+ * Hashes the salt and the passphrase repeatedly, up to 65 MB, in little memory.
  *
  * @throws `openpgp.unsupported`
  */
@@ -149,7 +149,7 @@ function deriveKey({ hash, salt, count }: S2k, passphrase: string, length: numbe
   const block = Buffer.alloc(once.length * Math.max(1, Math.floor(BLOCK / once.length)), once);
   const key: Buffer[] = [];
   for (let made = 0; made < length;) {
-    // A key longer than the hash comes of further ones, each begun with one more zero.
+    // A key longer than the hash uses more hashes, each prefixed with one more zero byte.
     const digest = createHash(algorithm).update(Buffer.alloc(key.length));
     for (let left = bytes; left > 0; left -= block.length) digest.update(block.subarray(0, left));
     const part = digest.digest();

@@ -13,7 +13,7 @@ import type { MessageHead } from './session';
 
 type SecretPacket = SecretKeyPacket | SecretSubkeyPacket;
 
-/** One way to open a message: a packet of it, and the private (sub)key that it names. */
+/** A session key packet of the message, and the private (sub)key that it names. */
 interface Way {
   body: Buffer;
   packet: SecretPacket;
@@ -21,11 +21,11 @@ interface Way {
 }
 
 /**
- * The session key that the private keys give. Only the (sub)keys that the message names are opened, as gpg does: the
- * others may be on a card, have another passphrase or have expired.
+ * Decrypts the session key with the private keys. As in gpg, only the (sub)keys that the message names are unlocked:
+ * the others may be on a card, have another passphrase or have expired.
  *
  * @throws `core.needsKey`, `core.needsPassphrase`, `openpgp.wrongPassphrase`, `openpgp.badPrivateKey`,
- * `openpgp.unsupported`, `openpgp.damaged`
+ *   `openpgp.unsupported`, `openpgp.damaged`
  */
 export async function byPrivateKeys(
   { forKeys }: MessageHead,
@@ -44,7 +44,7 @@ export async function byPrivateKeys(
   throw problem ?? needsKey(forKeys.map(({ keyId }) => keyId));
 }
 
-/** @param keyIds whom the message is for */
+/** @param keyIds the message's recipients */
 export function needsKey(keyIds: readonly string[]) {
   const message = `The backup is encrypted for ${keyIds.join(', ')}, but no matching private key was given.`;
   return coreErrors.needsKey({ message });
@@ -62,7 +62,7 @@ async function waysFor(
     }
     return key.getKeys().flatMap((one) =>
       forKeys
-        // An id of zeros hides the recipient: any key may fit.
+        // An ID of zeros hides the recipient, so any key may fit.
         .filter(({ keyId }) => keyId === hexId(one) || /^0+$/.test(keyId))
         .map(({ body }) => ({ body, packet: one.keyPacket as SecretPacket, name })),
     );
@@ -96,7 +96,7 @@ async function unlock({ packet, name }: Way, passphrase: string | undefined): Pr
   }
 }
 
-/** gpg marks what it leaves out, "GNU" and a number: 1 where it is elsewhere, 2 where it is on a card. */
+/** gpg marks omitted key material with "GNU" and a number: 1 if it is stored elsewhere, 2 if it is on a card. */
 function notInFile(packet: SecretPacket, name: string) {
   const bytes = Buffer.from(packet.write());
   if (bytes.includes('GNU\x02')) {
@@ -115,7 +115,7 @@ function notInFile(packet: SecretPacket, name: string) {
 
 async function sessionKeyOf({ body, packet, name }: Way): Promise<SessionKey> {
   const { PublicKeyEncryptedSessionKeyPacket } = await import('openpgp');
-  // Its types hide what it holds.
+  // The library's types omit these members.
   const session = new PublicKeyEncryptedSessionKeyPacket() as unknown as {
     read(bytes: Uint8Array): void;
     decrypt(key: SecretPacket): Promise<void>;
@@ -123,13 +123,13 @@ async function sessionKeyOf({ body, packet, name }: Way): Promise<SessionKey> {
     sessionKeyAlgorithm: number | null;
   };
   const bytes = Uint8Array.from(body);
-  // Version 2 is the same, of the nineties.
+  // Version 2, from the 1990s, has the same layout.
   if (bytes[0] === 2) bytes[0] = 3;
   try {
     session.read(bytes);
     await session.decrypt(packet);
   } catch (cause) {
-    // So openpgp.js refuses a cipher that it does not know, once all else is right.
+    // openpgp.js throws this for an unknown cipher, if everything else is right.
     if (cause instanceof Error && /enum value/i.test(cause.message)) {
       throw openpgpErrors.unsupported({
         message:

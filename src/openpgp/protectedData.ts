@@ -10,11 +10,10 @@ import { endsEarly, PIECE, type ByteSource } from './byteSource';
 import { cfbDecipher } from './ciphers';
 
 /*
- * The body of an encrypted message: "Sym. Encrypted Integrity Protected Data", version 1, RFC 4880
- * sections 5.13 and 5.14: CFB without resynchronisation, a random first block whose last two bytes
- * are repeated, and the SHA-1 of it all (the MDC) as the last packet inside. It is what gpg 2.2 reads.
- * Written here because openpgp.js, streaming, waits for ever on some damaged messages; session keys,
- * public keys and passphrases are left to it.
+ * The body of an encrypted message: "Sym. Encrypted Integrity Protected Data", version 1 (RFC 4880 sections 5.13 and
+ * 5.14), which gpg 2.2 reads. It uses CFB without resynchronization, a random first block whose last two bytes are
+ * repeated, and a SHA-1 of everything (the MDC) as the last inner packet. It is implemented here because openpgp.js
+ * hangs on some damaged messages when it streams. Public key operations are left to openpgp.js.
  */
 
 export const VERSION = 1;
@@ -22,7 +21,7 @@ const BLOCK = 16;
 const PREFIX = BLOCK + 2;
 const MDC_HEADER = Buffer.from([0xd3, 0x14]);
 const MDC = MDC_HEADER.length + 20;
-/** Pieces shorter than an MDC are gathered up to this many bytes. */
+/** Chunks shorter than an MDC are collected up to this size. */
 const SMALL = 4096;
 
 export interface SessionKey {
@@ -31,7 +30,7 @@ export interface SessionKey {
   data: Uint8Array;
 }
 
-/** The packet's body, less its version byte. */
+/** Encrypts the packet's body, without its version byte. */
 export async function* protect(
   key: Uint8Array,
   content: AsyncIterable<Uint8Array[]>,
@@ -60,7 +59,7 @@ export interface Unlocked {
 }
 
 /**
- * Which of the keys fits, told by the repeated bytes; undefined when none does.
+ * Finds the key that fits, by the repeated bytes of the prefix. Returns undefined if none does.
  *
  * @throws `openpgp.unsupported`
  */
@@ -82,8 +81,8 @@ export async function unlock(
 }
 
 /**
- * Decrypts as the bytes come. They are released before the check that comes last: only when the
- * generator has ended without an error is it known that nothing was changed.
+ * Decrypts as a stream. The integrity check comes last, so the data is authenticated only when the generator ends
+ * without an error.
  *
  * @throws `openpgp.damaged`
  */
@@ -92,7 +91,7 @@ export async function* unprotect(
   { decipher, prefix }: Unlocked,
 ): AsyncGenerator<Buffer, void, undefined> {
   const hash = createHash('sha1').update(prefix);
-  // The last bytes are the MDC, and which are the last is known only at the end.
+  // The last bytes are the MDC, so some bytes are held back until the end.
   let held: Buffer = Buffer.alloc(0);
   for await (const chunk of source.rest(PIECE)) {
     const plain = decipher.update(chunk);

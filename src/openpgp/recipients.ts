@@ -4,12 +4,12 @@ import type { EncryptionRequest, EncryptionWarning, KeySource } from '../core/po
 import { openpgpErrors } from './errors';
 import { hexId, readKeys, type NamedKey } from './keyFiles';
 
-/** A public key as shown to the person. */
+/** A public key as it is shown to the user. */
 export interface PublicKeyInfo {
   /** 16 hex digits of the primary key, as gpg prints them. */
   keyId: string;
   userIds: string[];
-  /** When nothing can be encrypted for it any more. Undefined when it never ends. */
+  /** When the key can no longer encrypt. Undefined if it never expires. */
   expires: Date | undefined;
 }
 
@@ -20,7 +20,10 @@ interface Recipient {
   expires: Date | undefined;
   /** Why it can't be used now. */
   invalid?: string;
-  /** The (sub)key that the message will name, 16 hex digits, and a time at which it is valid. Missing when revoked. */
+  /**
+   * The (sub)key that the message will name, as 16 hex digits, and a time at which it is valid. Absent if the key is
+   * revoked.
+   */
   usable?: { keyId: string; at: Date };
 }
 
@@ -28,13 +31,13 @@ type KeyRequest = Extract<EncryptionRequest, { kind: 'openpgp' }>;
 
 const WARN_BEFORE_DAYS = 30;
 const DAY = 86_400_000;
-/** Algorithms of RFC 9580, which gpg does not know: X25519 and X448 in their new formats. */
+/** Algorithms of RFC 9580 that gpg does not support: X25519 and X448 in their new formats. */
 const NEW_ALGORITHMS: readonly number[] = [25, 26];
 
 /**
  * Lists the keys of a text or a file.
  *
- * @throws `openpgp.badKey` when there is none, or one that is private
+ * @throws `openpgp.badKey` if there is no key, or a private one
  */
 export async function readPublicKeys(source: KeySource): Promise<PublicKeyInfo[]> {
   const keys = await publicKeys(source);
@@ -48,9 +51,9 @@ export async function readPublicKeys(source: KeySource): Promise<PublicKeyInfo[]
 }
 
 /**
- * Locks a session key for all recipients that are valid: an expired key may belong to somebody who has left.
+ * Encrypts a session key for all valid recipients. Expired keys are skipped, because their owner may have left.
  *
- * @throws `openpgp.badKey`, `openpgp.keyExpired` when none is valid
+ * @throws `openpgp.badKey`, `openpgp.keyExpired` if no key is valid
  */
 export async function lockForKeys(data: Uint8Array, request: KeyRequest, now: Date) {
   const all = await recipients(request, now);
@@ -65,7 +68,7 @@ export async function lockForKeys(data: Uint8Array, request: KeyRequest, now: Da
       algorithm: 'aes256',
       format: 'binary',
       date: at,
-      // Else the session key would be for data that gpg 2.2 can't read.
+      // Otherwise the session key would be for data that gpg 2.2 can't read.
       config: { aeadProtect: false },
       encryptionKeys: key,
     }),
@@ -76,7 +79,7 @@ export async function lockForKeys(data: Uint8Array, request: KeyRequest, now: Da
   };
 }
 
-/** What the person should know of the keys before it stands in the way. */
+/** Returns warnings about the keys, before their problems block a backup. */
 export async function keyWarnings(request: KeyRequest, now: Date): Promise<EncryptionWarning[]> {
   let all: Recipient[];
   try {
@@ -198,7 +201,7 @@ function noneValid(all: readonly Recipient[]) {
   return openpgpErrors.keyExpired({ message: why });
 }
 
-/** When nothing can be encrypted for it any more: the primary key has ended, or the last subkey for encrypting. */
+/** Returns when the key can no longer encrypt: when the primary key or the last encryption subkey expires. */
 async function expiryOf(key: Key): Promise<Date | undefined> {
   const own = timeOf(await key.getExpirationTime().catch(() => null));
   const subkeys = await Promise.all(

@@ -2,7 +2,7 @@ import { openpgpErrors } from './errors';
 import type { ByteSource } from './byteSource';
 import { readPacket, Tag, wholeBody, type Packet } from './packets';
 
-/** What stands before the encrypted data: for whom it is, and by which way it opens. */
+/** The packets before the encrypted data, which contain the session key for each recipient and passphrase. */
 export interface MessageHead {
   /** Packets that a private key opens. */
   forKeys: { keyId: string; body: Buffer }[];
@@ -17,13 +17,13 @@ export function emptyHead(): MessageHead {
 }
 
 /**
- * Reads up to the encrypted data.
+ * Reads the packets up to the encrypted data.
  *
- * @param head filled as far as the bytes go, also when they end in an error
+ * @param head is filled as far as the bytes go, even if an error follows
  * @throws `openpgp.damaged`
  */
 export async function readHead(source: ByteSource, head = emptyHead()): Promise<MessageHead> {
-  // No message has more recipients than that.
+  // No real message has more recipients.
   for (let count = 0; count < 1000; count++) {
     const packet = await readPacket(source);
     if (packet === undefined) return head;
@@ -56,7 +56,7 @@ function fingerprintId(body: Buffer): Buffer {
   return body[2] === 4 ? fingerprint.subarray(-8) : fingerprint.subarray(0, 8);
 }
 
-/** Whether a packet can begin an encrypted message; little else has these first bytes. */
+/** Whether the first packet can start an encrypted message. Few other files start with these bytes. */
 export function beginsMessage(head: Uint8Array): boolean {
   const [first = 0] = head;
   const tag = first & 0x40 ? first & 0x3f : (first & 0x3c) >> 2;

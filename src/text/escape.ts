@@ -1,17 +1,17 @@
 /*
- * Names, messages and paths come from people and servers that nobody here knows. Each function prepares such a text for one
- * target, so that it arrives there as text and is never taken for syntax. This is the only place that escapes.
+ * Names, messages and paths come from untrusted users and servers. Each function escapes such text for one target, so
+ * that it is never interpreted as syntax. All escaping is done in this file.
  */
 
-/** Half of a pair that stands alone: it has no UTF-8, and some programs refuse all of the text because of it. */
+/** A lone surrogate has no UTF-8 encoding, and some programs reject the whole text because of it. */
 const LONE_SURROGATE = /\p{Surrogate}/gu;
 
 const wellFormed = (text: string): string => text.replace(LONE_SURROGATE, '\ufffd');
 const hex = (character: string): string => (character.codePointAt(0) ?? 0).toString(16);
 
 /**
- * Terminals and logs: control characters and changes of direction are written as `\u{1b}`, so they can't steer the terminal.
- * Line ends and tabs stay.
+ * For terminals and logs. Control and bidirectional characters are written like `\u{1b}`, so they can't control the
+ * terminal. Line breaks and tabs are kept.
  */
 export function printable(text: string): string {
   return text.replace(/[\p{Cc}\p{Bidi_Control}]/gu, (c) =>
@@ -19,7 +19,7 @@ export function printable(text: string): string {
   );
 }
 
-/** Names on pages: everything that can't be seen, or would turn the text around it, is written as `\xNN` or `\u{N}`. */
+/** For names on pages. Invisible and bidirectional characters are written as `\xNN` or `\u{N}`. */
 export function pageText(name: string): string {
   return name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (c) =>
     c < '\u0100' ? `\\x${hex(c).padStart(2, '0')}` : `\\u{${hex(c)}}`,
@@ -41,8 +41,8 @@ export function editorText(text: string): string {
 }
 
 /**
- * Markdown, anywhere in it: a table, a heading, the beginning of a line. Punctuation becomes character references, because VS Code
- * looks for icons and addresses after backslashes are gone.
+ * For any position in Markdown, including tables, headings and the start of a line. Punctuation becomes character
+ * references, because VS Code looks for icons and URLs after it has removed backslashes.
  */
 export function escapeMarkdown(text: string): string {
   return printable(text.replace(/\s/g, ' '))
@@ -50,16 +50,16 @@ export function escapeMarkdown(text: string): string {
     .replace(/[!#$&()*+\-.<=>@[\\\]_`{|}~]|:(?=\/\/)/g, (c) => `&#${c.charCodeAt(0)};`);
 }
 
-/** Markdown that people also read as plain text: a piece of code within a line. */
+/** Inline code, for Markdown that is also read as plain text. */
 export function markdownCode(text: string): string {
   const line = printable(text.replace(/\s*[\n\u2028\u2029]\s*/g, ' '));
   const fence = '`'.repeat(longestRun(line) + 1);
-  // One blank on each side is taken off when it is shown.
+  // Markdown strips one space on each side.
   const blank = /^[` ]|[` ]$/.test(line) && line.trim() !== '' ? ' ' : '';
   return line === '' ? '' : fence + blank + line + blank + fence;
 }
 
-/** Markdown: lines that are shown and copied exactly as they are. @param language for colours, e.g. `sh` */
+/** A Markdown code block, which is shown and copied exactly. @param language for syntax highlighting, such as `sh` */
 export function markdownBlock(text: string, language = ''): string {
   const fence = '`'.repeat(Math.max(3, longestRun(text) + 1));
   return `${fence}${language}\n${text.replace(/\r\n?/g, '\n')}\n${fence}`;
@@ -68,13 +68,13 @@ export function markdownBlock(text: string, language = ''): string {
 const longestRun = (text: string): number =>
   (text.match(/`+/g) ?? []).reduce((most, { length }) => Math.max(most, length), 0);
 
-/** One word for `sh`. It can't contain a NUL, which is left out. */
+/** Quotes one word for `sh`. NUL characters are dropped, because a word can't contain them. */
 export function shellWord(text: string): string {
   const word = text.replaceAll('\0', '');
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 
-/** A comment in a unit file, in YAML or in a script: one line. */
+/** A one-line comment in a unit file, YAML or a script. */
 export function commentText(text: string): string {
   return wellFormed(printable(text.replace(/\s+/g, ' ')));
 }
@@ -94,11 +94,11 @@ export function systemdArgument(text: string): string {
   return systemdWord(text.replaceAll('$', '$$$$'));
 }
 
-/** Characters that YAML allows only as an escape, or takes for a line end. */
+/** Characters that YAML allows only as escapes, or treats as line breaks. */
 const NOT_IN_YAML =
   /[^\t\n\x20-\x7e\u00a0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd\u{10000}-\u{10ffff}]/gu;
 
-/** A string of YAML on one line: JSON's strings are YAML's, too. */
+/** A one-line YAML string. JSON strings are valid YAML. */
 export function yamlText(text: string): string {
   return JSON.stringify(wellFormed(text)).replace(
     NOT_IN_YAML,
@@ -107,9 +107,9 @@ export function yamlText(text: string): string {
 }
 
 /**
- * A text of many lines as a value in YAML, readable where its characters allow that. It ends with one line end.
+ * A multi-line YAML value, as a literal block if its characters allow that. It ends with one line break.
  *
- * @param indent blanks before the key that it belongs to
+ * @param indent the number of spaces before its key
  */
 export function yamlBlock(text: string, indent: number): string {
   const lines = text.replace(/\r\n?/g, '\n').replace(/\n+$/, '');
@@ -117,10 +117,12 @@ export function yamlBlock(text: string, indent: number): string {
   return `|2\n${lines.replace(/^(?=.)/gm, ' '.repeat(indent + 2))}`;
 }
 
-/** Characters that an environment variable can have on every system; Windows allows 32,767 with its name. */
+/**
+ * A length that an environment variable can have on every system. Windows allows 32,767 characters including the name.
+ */
 const LONGEST_VARIABLE = 30_000;
 
-/** An environment variable, or a text in JSON for programs that nobody here knows: some refuse a NUL or half a character. */
+/** For an environment variable, or JSON for unknown programs. Some of them reject a NUL or a lone surrogate. */
 export function messageText(text: string): string {
   const whole = wellFormed(text.replaceAll('\0', ''));
   if (whole.length <= LONGEST_VARIABLE) return whole;

@@ -1,6 +1,4 @@
-/*
- * Sizes, spans, ages and counts as a person reads them: the same in the tree, on pages, on the command line and in plans.
- */
+/* Formats sizes, durations, ages and counts, in the same way for the tree, pages, the command line and plans. */
 
 const SIZES = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
 
@@ -18,7 +16,7 @@ export function bytesText(bytes: number): string {
 }
 
 const DAY = 86_400;
-/** Seconds of a unit, and from how many of them on it is used. */
+/** For each unit: its length in seconds, and the smallest count for which it is used. */
 const SPANS: readonly [size: number, from: number, name: string][] = [
   [365.25 * DAY, 2, 'year'],
   [30.44 * DAY, 2, 'month'],
@@ -28,7 +26,7 @@ const SPANS: readonly [size: number, from: number, name: string][] = [
   [1, 1, 'second'],
 ];
 
-/** A span in one unit, rounded down: `3 days`, `45 days`, `13 months`. @param seconds 0 or more */
+/** A duration in one unit, rounded down: `3 days`, `45 days`, `13 months`. @param seconds 0 or more */
 export function spanText(seconds: number): string {
   const span = SPANS.find(([size, from]) => seconds >= size * from);
   return span === undefined
@@ -36,7 +34,7 @@ export function spanText(seconds: number): string {
     : counted(Math.floor(seconds / span[0]), span[2]);
 }
 
-/** How long ago a time was: `just now`, `3 days ago`. One ahead of this machine's clock is told as such. */
+/** How long ago a time was: `just now`, `3 days ago`. A future time is described as ahead of this machine's clock. */
 export function ageText(time: string | number | Date, now: Date | number = Date.now()): string {
   const seconds = (Number(now) - new Date(time).getTime()) / 1000;
   if (Number.isNaN(seconds)) return '';
@@ -44,7 +42,7 @@ export function ageText(time: string | number | Date, now: Date | number = Date.
   return seconds < 60 ? 'just now' : `${spanText(seconds)} ago`;
 }
 
-/** How far something is: `48.2 MB of 112 MB`, `45%`, `1,200 of 3,000`; empty where that is not known. */
+/** Progress: `48.2 MB of 112 MB`, `45%`, `1,200 of 3,000`. Empty if it is unknown. */
 export function amountText({
   done,
   total,
@@ -66,12 +64,12 @@ export function countText(count: number): string {
   return String(Math.round(count)).replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
-/** `1 key`, `1,200 keys`. @param plural where an s does not do */
+/** `1 key`, `1,200 keys`. @param plural for irregular plurals */
 export function counted(count: number, noun: string, plural = `${noun}s`): string {
   return `${countText(count)} ${count === 1 ? noun : plural}`;
 }
 
-/** What a search did not look into: `3 binary files, 1 file over 256 MiB`; empty where that is nothing. */
+/** The files that a search skipped: `3 binary files, 1 file over 256 MiB`. Empty if there are none. */
 export function filesLeftText({ binary, large }: { binary: number; large: number }): string {
   return [
     ...(binary > 0 ? [counted(binary, 'binary file')] : []),
@@ -80,9 +78,9 @@ export function filesLeftText({ binary, large }: { binary: number; large: number
 }
 
 /**
- * What lies at a place of copies and will: `s3://box: 12 copies now, 3.40 GB; 5.10 GB at most within the year. …`.
+ * The current and expected copies at a location: `s3://box: 12 copies now, 3.40 GB; up to 5.10 GB within the year. …`.
  *
- * @param own how long they stay is said for the place alone
+ * @param own the location has its own retention
  * @param span `year`
  */
 export function copiesText({ place, own, count, bytes, most }: CopyFigures, span: string): string {
@@ -123,7 +121,6 @@ export function someText(names: readonly string[], most = 5): string {
   return names.slice(0, most).join(', ') + more;
 }
 
-/** With a capital first letter. */
 export function capitalised(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

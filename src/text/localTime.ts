@@ -1,4 +1,4 @@
-/** A time in the person's own zone, to the second. */
+/** A time in the user's time zone, to the second. */
 export function localTimeText(iso: string): string {
   const date = new Date(iso);
   const pad = (n: number) => String(n).padStart(2, '0');
@@ -8,7 +8,7 @@ export function localTimeText(iso: string): string {
   );
 }
 
-/** A time for a title, in the person's own zone: "3 May 10:00", with the year where it is another one. */
+/** A short time for a title, in the user's time zone: "3 May 10:00". The year is added if it is not the current one. */
 export function momentText(iso: string, now: Date): string {
   const date = new Date(iso);
   const day = new Intl.DateTimeFormat('en-GB', {

@@ -1,4 +1,4 @@
-// What the command line prints, for people at a terminal.
+// Formats the command line's output for a terminal.
 import { printable } from './escape';
 
 export interface Column {
@@ -6,7 +6,7 @@ export interface Column {
   align?: 'right';
 }
 
-/** Lines of a table with a head; no trailing blanks, ends with a line end. */
+/** Formats a table with a header. Lines have no trailing spaces, and the text ends with a line break. */
 export function table(columns: readonly Column[], rows: readonly (readonly string[])[]): string {
   const clean = rows.map((row) => row.map(oneLine));
   const widths = columns.map((column, i) =>
@@ -25,14 +25,14 @@ export function table(columns: readonly Column[], rows: readonly (readonly strin
   return `${[columns.map((c) => c.title), ...clean].map(line).join('\n')}\n`;
 }
 
-/** Lines of `Name  value`; what is undefined is left out. */
+/** Formats lines of `Name  value`. Undefined values are left out. */
 export function fields(pairs: readonly (readonly [string, string | undefined])[]): string {
   const shown = pairs.filter((p): p is readonly [string, string] => p[1] !== undefined);
   const width = widthOf(shown.map(([name]) => name));
   return shown.map(([name, value]) => `${name.padEnd(width)}  ${oneLine(value)}\n`).join('');
 }
 
-/** A text of several lines, each moved in. */
+/** Indents each line. */
 export function indented(text: string, by: number): string {
   return text
     .trimEnd()
@@ -41,13 +41,15 @@ export function indented(text: string, by: number): string {
     .join('\n');
 }
 
-/** A longer text stands out of its column: with blanks to its length, 20,000 rows would be more than a string can hold. */
+/**
+ * Longer texts overflow their column. Padding 20,000 rows to their length would exceed the maximum size of a string.
+ */
 const WIDEST = 200;
 
 const widthOf = (texts: readonly string[]): number =>
   longest(texts.filter(({ length }) => length <= WIDEST));
 
-/** Length of the longest text. Not by `Math.max(...)`: a hundred thousand arguments are more than a call takes. */
+/** Returns the length of the longest text. `Math.max(...)` would fail with a hundred thousand arguments. */
 export function longest(texts: readonly string[]): number {
   return texts.reduce((most, { length }) => Math.max(most, length), 0);
 }
@@ -62,12 +64,12 @@ export function timeText(time: string): string {
   return `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')}Z`;
 }
 
-/** How something is encrypted, in a word. */
+/** The type of encryption, in one word. */
 export function encryptionText({ kind }: { kind: 'none' | 'passphrase' | 'openpgp' }): string {
   return { none: 'no', passphrase: 'passphrase', openpgp: 'OpenPGP' }[kind];
 }
 
-/** What a backup holds, in a few words, of the index or the counts that its format has. */
+/** Summarizes a backup's contents by its index or its counts, whichever its format has. */
 export function holdsText(
   index: number | undefined,
   counts: Readonly<Record<string, number>> | undefined,

@@ -6,7 +6,7 @@ import {
 } from '../core/errors';
 import { FileLimitError } from './smallFile';
 
-/** The folder where backups are kept: docs/vault.md. */
+/** Errors of the vault folder. See docs/vault.md. */
 export const vaultErrors = errorTable('vault', {
   /** The disk is full. */
   diskFull: {
@@ -33,30 +33,30 @@ export const vaultErrors = errorTable('vault', {
     category: 'failed',
     next: 'Check the disk or the network share, then try again.',
   },
-  /** Another program keeps the file open: it was tried again for some seconds. */
+  /** Another program has the file open, even after several seconds of retries. */
   heldOpen: {
     category: 'failed',
     next: 'Close the program that has the file open (an editor, a virus scanner, a sync client), then try again.',
   },
-  /** VS Code on Windows keeps its extensions from shares by name. */
+  /** VS Code on Windows blocks extensions from UNC hosts that are not allowed. */
   hostNotAllowed: {
     category: 'failed',
     next: 'Add the host to VS Code\'s setting "security.allowedUNCHosts", then reload the window.',
   },
-  /** The file system does not take a file of this size. */
+  /** The file system does not support a file of this size. */
   tooLarge: {
     category: 'failed',
     next: 'Use a file system that supports larger files (the limit of FAT32 is 4 GiB).',
   },
   /** Another error of the file system. */
   failed: { category: 'failed', next: 'See the log for details, then try again.' },
-  /** A name or manifest that a vault can't hold. */
+  /** A name or manifest is not valid in a vault. */
   badRequest: { category: 'usage', next: 'Correct the name and try again.' },
-  /** There is such a file already. Nothing was overwritten. */
+  /** The file already exists. Nothing was overwritten. */
   exists: { category: 'refused', next: 'Nothing was overwritten. Try again.' },
   /**
-   * Another process works on this cluster; the message says which, since when and at what. A holder that has died is
-   * noticed within 15 seconds, on the same Linux machine at once.
+   * Another process is working on this cluster. The message says which, since when and for what. A dead owner is
+   * detected within 15 seconds, or at once on the same Linux machine.
    */
   locked: {
     category: 'refused',
@@ -67,17 +67,17 @@ export const vaultErrors = errorTable('vault', {
     category: 'failed',
     next: 'Try again. If it happens often, check that the clocks of the machines agree.',
   },
-  /** Another process is changing or deleting this very backup. */
+  /** Another process is changing or deleting this backup. */
   busy: { category: 'refused', next: 'Try again in a moment.' },
   /**
-   * The folder had backups, and now it is empty or another vault lies there: a disk or a share is not mounted. Nothing
-   * was written.
+   * The folder had backups, but is now empty or contains another vault, so a disk or a share is probably not mounted.
+   * Nothing was written.
    */
   notMounted: {
     category: 'refused',
     next: 'Mount it and try again. Nothing was written. To create a new vault there instead, run: "cluster-backup create CLUSTER --new-vault", or Back Up in the editor.',
   },
-  /** The manifest is there, its file is not. */
+  /** The manifest exists, but its file does not. */
   missingFile: {
     category: 'failed',
     next: 'Put the file back next to its manifest, or delete the backup from the list.',
@@ -87,7 +87,7 @@ export const vaultErrors = errorTable('vault', {
     category: 'refused',
     next: 'Put the real file, not a link, into the folder of its cluster in the vault.',
   },
-  /** The unfinished file was taken away while it was written. */
+  /** The unfinished file was deleted while it was being written. */
   writerGone: { category: 'failed', next: 'Make the backup again.' },
   /** A manifest can't be read; its backup is not listed. */
   damagedManifest: {
@@ -99,7 +99,7 @@ export const vaultErrors = errorTable('vault', {
     category: 'refused',
     next: 'Update this program to read this backup. The file itself was not changed.',
   },
-  /** The backup could not be deleted and is as it was. */
+  /** The backup could not be deleted, and is unchanged. */
   notRemoved: {
     category: 'failed',
     next: 'The backup was not changed. Check the permissions, or delete it permanently instead of moving it to the trash.',
@@ -120,7 +120,7 @@ const reasons: Record<
   EACCES: { kind: 'denied', why: 'permission was denied' },
   EPERM: {
     kind: 'denied',
-    // Windows says the same of both.
+    // Windows uses the same code for both.
     why: isWindows
       ? 'permission was denied, or another program is using it'
       : 'the operation is not permitted',
@@ -145,17 +145,16 @@ const reasons: Record<
   ENODEV: { kind: 'ioFailed', why: 'the device is no longer available' },
 };
 
-/** The system's code of an error, e.g. `ENOENT`; undefined for anything else. */
+/** Returns the system's code of an error, such as `ENOENT`, or undefined if it has none. */
 export function errnoOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error)) return undefined;
   return typeof error.code === 'string' ? error.code : undefined;
 }
 
 /**
- * A file system's error in the words of the vault. Our own errors pass unchanged.
+ * Converts a file system error into a vault error. Our own errors are returned unchanged.
  *
- * @param what what was being done, as the start of a sentence: "Writing the backup"
- * @param path what it was done to
+ * @param action the start of a sentence: "Writing the backup"
  * @param access decides whether a denial is `vault.notReadable` or `vault.notWritable`
  */
 export function vaultError(
@@ -181,7 +180,7 @@ export function vaultError(
   });
 }
 
-/** What was read; undefined if there is no such file. @throws as `vaultError` */
+/** Returns the result, or undefined if the file does not exist. @throws as `vaultError` */
 export function unlessMissing<T>(reading: Promise<T>, what: string, path: string) {
   return reading.catch((error: unknown) => {
     if (errnoOf(error) === 'ENOENT') return undefined;

@@ -7,16 +7,16 @@ import { promisify } from 'node:util';
 import { open, patiently, rename, rm } from './patient';
 import { errnoOf, vaultError } from './errors';
 
-/** Called before each step of a change, by its name. For tests that kill the process there. */
+/** Called with the name of each step of a change, before it runs. For tests that kill the process at that step. */
 export type StepHook = (name: string) => void | Promise<void>;
 
-/** Backups hold secrets: files are their owner's only, unless the vault is shared. */
+/** Backups contain secrets, so only the owner can read files, unless the vault is shared. */
 const FILE_MODE = 0o600;
 export const FOLDER_MODE = 0o700;
-/** Its group may write to the folder, and what is made in it gets the same group (setgid). */
+/** A shared folder is writable by its group, and new files inherit that group (setgid). */
 const SHARED = 0o2070;
 
-// Windows has no such flag; there, links are told by lstat alone.
+// Windows has no such flag, so links are detected only by lstat there.
 export const NO_FOLLOW = process.platform === 'win32' ? 0 : constants.O_NOFOLLOW;
 
 /** Opens a file to read; a symbolic link fails with ELOOP. */
@@ -24,7 +24,7 @@ export function openNoFollow(path: string): Promise<FileHandle> {
   return open(path, constants.O_RDONLY | NO_FOLLOW);
 }
 
-/** With plain descriptors: of a hundred thousand manifests, Node's file handles would take as long as all the rest. */
+/** Plain descriptors: with a hundred thousand manifests, Node's file handles would double the time. */
 const plain = {
   open: promisify(fs.open),
   stat: promisify<number, fs.Stats>(fs.fstat),
@@ -33,9 +33,9 @@ const plain = {
 };
 
 /**
- * Reads a small file whole; a symbolic link fails with ELOOP.
+ * Reads a whole small file. A symbolic link fails with ELOOP.
  *
- * @param refuse told what it is before it is read; throws where it is not to be
+ * @param validate receives the file's stats before it is read, and throws to reject it
  */
 export async function readSmall(
   path: string,
@@ -53,21 +53,21 @@ export async function readSmall(
   }
 }
 
-/** Makes a new file; fails with EEXIST on whatever has that name, links included. */
+/** Creates a new file. Fails with EEXIST if anything has that name, including a link. */
 export async function openNew(path: string): Promise<FileHandle> {
   const handle = await open(path, 'wx', FILE_MODE);
-  // What the umask takes from a new file it does not take here.
+  // Unlike the mode of a new file, chmod is not limited by the umask.
   if (await isShared(dirname(path))) await handle.chmod(0o660);
   return handle;
 }
 
-/** Makes a folder where it is not there yet. */
+/** Creates a folder if it does not exist. */
 export async function makeFolder(path: string): Promise<void> {
   const made = await mkdir(path, { recursive: true, mode: FOLDER_MODE });
   if (made === path && (await isShared(dirname(path)))) await chmod(path, 0o2770);
 }
 
-/** Gives a file that a person put there the mode of those that are made there. */
+/** Gives a file that a user put into the vault the same mode as the vault's own files. */
 export async function closeToOthers(path: string): Promise<void> {
   await chmod(path, (await isShared(dirname(path))) ? 0o660 : FILE_MODE);
 }
@@ -76,7 +76,7 @@ async function isShared(folder: string): Promise<boolean> {
   return ((await stat(folder)).mode & SHARED) === SHARED;
 }
 
-/** Writes a new file and brings it to the disk. It is removed again when that fails. */
+/** Writes a new file and syncs it. The file is deleted if that fails. */
 export async function writeNewFile(path: string, text: string): Promise<void> {
   const handle = await openNew(path);
   try {
@@ -91,7 +91,7 @@ export async function writeNewFile(path: string, text: string): Promise<void> {
 }
 
 /**
- * Says why nothing can be written to a folder now, without writing; one that is not there yet would be made.
+ * Checks that a folder is writable, without writing. For a missing folder, its parent is checked.
  *
  * @throws `vault.diskFull`, `vault.notWritable` …
  */
@@ -99,7 +99,7 @@ export async function mustBeWritable(folder: string): Promise<void> {
   try {
     await access(folder, constants.W_OK);
     const { bavail, blocks } = await statfs(folder);
-    // Some shares tell nothing of their size.
+    // Some shares don't report their size.
     if (bavail > 0 || blocks === 0) return;
   } catch (error) {
     const above = dirname(folder);
@@ -110,7 +110,7 @@ export async function mustBeWritable(folder: string): Promise<void> {
   throw vaultError(full, 'Writing to the vault', folder, 'write');
 }
 
-/** Brings a rename or a deletion in a folder to the disk. Not all systems can; those need not. */
+/** Makes a rename or a deletion in a folder durable. Systems that can't sync a folder don't need it. */
 export async function syncFolder(folder: string): Promise<void> {
   let handle: FileHandle | undefined;
   try {
@@ -125,13 +125,13 @@ export async function syncFolder(folder: string): Promise<void> {
   }
 }
 
-/** Renames, then brings the folder to the disk. */
+/** Renames a file, then syncs its folder. */
 export async function renameSynced(from: string, to: string): Promise<void> {
   await rename(from, to);
   await syncFolder(dirname(to));
 }
 
-/** Maps with at most `limit` at once, in order. */
+/** Maps with at most `limit` concurrent calls. The results keep their order. */
 export async function mapLimited<T, R>(
   items: readonly T[],
   limit: number,

@@ -4,45 +4,46 @@ import type { Stats } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { NO_FOLLOW } from './files';
 
-/** What tells whether a file is still the one that it was. */
+/** The stats that show whether a file has changed. */
 export type FileFacts = Pick<Stats, 'size' | 'mtimeMs' | 'ctimeMs' | 'ino'>;
 
-/** Manifests to be looked at, and the files beside them. */
+/** The manifests to read. Their backup files are checked too. */
 export interface Asked {
   /** Absolute. */
   folder: string;
   names: readonly string[];
-  /** What each was when it was read last: its text is not read again then. */
+  /** The stats of each manifest at the last read. An unchanged one is not read again. */
   known: readonly (FileFacts | undefined)[];
-  /** What comes after a file's name in that of its manifest. */
+  /** The suffix that a manifest's name adds to its file's name. */
   ending: string;
-  /** Bytes of the largest manifest. */
+  /** The size limit for a manifest. */
   most: number;
 }
 
-/** A manifest as it lies there, and the file beside it. */
+/** A manifest on the disk, and its backup file. */
 export interface Seen {
-  /** Its place among the names. */
+  /** Its index in `names`. */
   at: number;
   facts: FileFacts;
-  /** Left out where it is the one that is known. */
+  /** Absent if the manifest is unchanged. */
   text?: string;
-  /** Left out where there is no plain file. */
+  /** Absent if there is no regular file. */
   file?: FileFacts;
 }
 
 interface Task extends Omit<Asked, 'known'> {
   known: Float64Array;
   flags: number;
-  /** How many pieces were taken. */
+  /** How many batches the main thread has handled. */
   taken: Int32Array;
 }
 
 /**
- * Looks at the many manifests of a folder in a thread of its own. Node's asynchronous calls go through threads one by one,
- * which for a hundred thousand files costs five times what the files do; and where the folder hangs, so would all of them.
+ * Reads many manifests of a folder in a separate thread. Node's asynchronous calls go through its thread pool one by
+ * one, which for a hundred thousand files costs five times as much as the reading itself. A hanging folder would also
+ * block the whole pool.
  *
- * @param take gets them piece by piece; what is no plain file or can't be read is left out
+ * @param onBatch receives the manifests in batches; unreadable ones and those that are not regular files are left out
  */
 export async function lookThrough(asked: Asked, take: (seen: Seen[]) => void): Promise<void> {
   const known = new Float64Array(asked.names.length * 4).fill(NaN);
@@ -51,7 +52,7 @@ export async function lookThrough(asked: Asked, take: (seen: Seen[]) => void): P
   });
   const flags = constants.O_RDONLY | NO_FOLLOW;
   const taken = new Int32Array(new SharedArrayBuffer(4));
-  // As text: an agent that outlives its program's folder would not find a file.
+  // The code is passed as text, because an agent may outlive its installation folder.
   const thread = new Worker(`(${look.toString()})()`, {
     eval: true,
     workerData: { ...asked, known, flags, taken } satisfies Task,
@@ -65,7 +66,7 @@ export async function lookThrough(asked: Asked, take: (seen: Seen[]) => void): P
   await once(thread, 'exit');
 }
 
-/** What the thread does. Nothing from outside of this function is there. */
+/** Runs in the thread, so it can't use anything from outside this function. */
 function look(): void {
   const fs = process.getBuiltinModule('node:fs');
   const thread = process.getBuiltinModule('node:worker_threads');
@@ -90,7 +91,7 @@ function look(): void {
     thread.parentPort?.postMessage(seen);
     seen = [];
     sent += 1;
-    // No more than a few pieces lie in memory at a time.
+    // Keeps only a few batches in memory at a time.
     let now = Atomics.load(taken, 0);
     while (sent - now > 16) {
       Atomics.wait(taken, 0, now);
@@ -107,7 +108,7 @@ function look(): void {
       const file = factsOf(path.slice(0, -ending.length));
       seen.push({ at, facts, ...(!isKnown && { text: textOf(path) }), ...(file && { file }) });
     } catch {
-      // Whoever asked looks at it by itself, and says what is wrong.
+      // The caller reads skipped manifests itself, and reports their errors.
     }
     if (seen.length === 256) send();
   });

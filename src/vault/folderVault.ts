@@ -30,7 +30,7 @@ import { whileResponding } from './smallFile';
 
 export type { VaultProblem } from './manifestFile';
 
-/** Vaults are opened often and for a moment; what was read of them, and told, is kept. */
+/** Vaults are opened often and briefly, so the manifest cache and the logged warnings are shared. */
 const reader = new ManifestReader();
 const told = new Set<string>();
 
@@ -38,36 +38,36 @@ const told = new Set<string>();
 const LISTING_MS = 600_000;
 
 export interface FolderVaultOptions {
-  /** The vault's folder; made with the first backup. */
+  /** The vault's folder. It is created with the first backup. */
   folder: string;
   clock: Clock;
   log?: Log;
-  /** Tells an unmounted share from an empty vault; without it, nobody is asked. */
+  /** Distinguishes an unmounted share from an empty vault. Without it, there is no such check. */
   known?: KnownVaults;
-  /** Endings of files to adopt, with the dot; `''` for names without any. */
+  /** The endings of files to import, with the dot. `''` matches names without an ending. */
   endings?: readonly string[];
-  /** How long (ms) a file must have been left alone to be adopted. */
+  /** How long a file must be unchanged before it is imported. */
   settleMs?: number;
-  /** Without a heartbeat for this long (ms), a process counts as gone. At least 2000. */
+  /** A process without a heartbeat for this long counts as dead. At least 2000. */
   staleMs?: number;
-  /** How often (ms) to look for changes where the system tells none. */
+  /** How often to poll, for file systems that send no change events. */
   pollMs?: number;
   debounceMs?: number;
-  /** Called before each step of a change: for tests that kill the process there. */
+  /** Called before each step of a change. For tests that kill the process at that step. */
   onStep?: StepHook;
 }
 
 export interface FolderVault extends Vault {
   /** Manifests that the last `list()` found and could not use: damaged, or of a newer version. */
   problems(): readonly VaultProblem[];
-  /** A vault begins here, or this is the one after all: the answer to `vault.notMounted`. */
+  /** Starts a vault in this folder, or accepts the one that is there. This is the answer to `vault.notMounted`. */
   begin(): Promise<void>;
   watch(listener: (isUnlisted: boolean) => void): FolderWatch;
 }
 
 /**
- * A folder as a vault: `<folder>/<cluster>/<file>`, each file with `<file>.manifest.json` beside it.
- * Several processes may use one folder at once, also over a network share.
+ * Opens a folder as a vault: `<folder>/<cluster>/<file>`, with `<file>.manifest.json` next to each file. Several
+ * processes may use one folder at once, also over a network share.
  */
 export function openFolderVault(options: FolderVaultOptions): FolderVault {
   const root = resolve(options.folder);
@@ -82,7 +82,7 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
   const mark = new VaultMark(root, options.known);
   let problems: VaultProblem[] = [];
 
-  /** @param isWhole throws where the folder of a cluster can't be read: what is asked for may be in it */
+  /** @param isStrict throws if a cluster's folder can't be read, because the requested backup may be in it */
   async function listFound(cluster?: string, isWhole = true): Promise<FoundBackup[]> {
     if (cluster !== undefined) checkClusterName(cluster);
     await mark.mustBeThere();
@@ -97,7 +97,7 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
     );
     problems = [...others, ...scanned.problems];
     for (const { path, error } of scanned.problems) {
-      // Whoever lists all backups fails because of a folder, and says so.
+      // Unreadable folders are reported by the caller that lists all backups.
       if (!path.endsWith(MANIFEST)) continue;
       if (!told.has(path + error.code)) log?.warn(`${error.message} ${error.next}`);
       told.add(path + error.code);
@@ -117,7 +117,7 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
     throw coreErrors.unknownBackup({ message: `There is no backup ${id} in the vault ${root}.` });
   }
 
-  /** The manifest as it is now, read while no other changes it. */
+  /** Reads the current manifest. Call it while no other process can change the manifest. */
   async function readAgain({ backup }: FoundBackup): Promise<StoredManifest> {
     const { cluster, file, id } = backup.manifest;
     const now = await reader.readWhole(root, cluster, file + MANIFEST);
@@ -164,7 +164,7 @@ export function openFolderVault(options: FolderVaultOptions): FolderVault {
     remove: async (id, discard = deleteFile, still) => {
       const found = await mustFind(id);
       const { path } = found.backup;
-      // As it lies there by now: a file that was cut meanwhile is damaged.
+      // Uses the current state on the disk: a file that was truncated meanwhile is damaged.
       const isStill = async () => {
         const { manifest } = await readAgain(found);
         const now = await findAgain(root, id, reader);

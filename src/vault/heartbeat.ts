@@ -1,11 +1,11 @@
 import { utimes } from 'node:fs/promises';
 
-/** Whoever is at work on a file says so this often, in milliseconds. */
+/** How often a process touches a file that it owns. */
 const BEAT_MS = 2_000;
-/** Without a beat for this long (ms), whoever held a lock, marker or journal counts as gone. */
+/** The owner of a lock, owner file or activity counts as dead after this long without a heartbeat. */
 export const STALE_MS = 15_000;
 
-/** Keeps a file's time fresh until it is stopped. It keeps no process from ending. */
+/** Touches a file regularly until it is stopped. The timer does not keep the process alive. */
 export function startHeartbeat(path: string): { stop: () => void } {
   const timer = setInterval(() => {
     const now = new Date();

@@ -22,15 +22,15 @@ export interface LockOptions {
   cluster: string;
   purpose: string;
   clock: Clock;
-  /** Without a heartbeat for this long (ms), the lock is free. */
+  /** The lock is free after this long without a heartbeat. */
   staleMs: number;
-  /** `check` and `copy`: the locks of reading back and of copying, which keep nobody from working. */
+  /** `check` and `copy` are separate locks for verifying and copying, which don't block other work. */
   kind?: 'work' | 'check' | 'copy' | undefined;
-  /** With `copy`: the location that backups are copied to. A location that does not respond locks no other. */
+  /** With `copy`: the target location. Each has its own lock, so an unresponsive one blocks no other. */
   to?: string | undefined;
 }
 
-/** Where a lock lies: the folder that beats, and who holds it. */
+/** The paths of a lock: the folder with the heartbeat, and the file that names its holder. */
 interface LockPaths {
   lock: string;
   holder: string;
@@ -43,10 +43,10 @@ function pathsOf(folder: string, kind: LockOptions['kind'] = 'work', to?: string
 }
 
 /**
- * Locks a cluster's folder. The lock is a folder `.lock` whose time is kept fresh (proper-lockfile),
- * which holds on network shares too; who has it stands beside it in `.lock.json`.
+ * Locks a cluster's folder. The lock is a folder `.lock` whose time is refreshed (proper-lockfile), which also works on
+ * network shares. `.lock.json` names the holder.
  *
- * @throws `vault.locked` with who holds it and since when
+ * @throws `vault.locked`, with the holder and the start time
  */
 export async function lockCluster(options: LockOptions): Promise<VaultLock> {
   const { folder, cluster, purpose, clock, staleMs, kind, to } = options;
@@ -57,7 +57,7 @@ export async function lockCluster(options: LockOptions): Promise<VaultLock> {
     await freeIfHolderEnded(paths);
     const wasHeld = await lockTime(paths);
     const { lock: acquire, lockFiles } = await import('./properLockfile');
-    // Named by the lock itself: the library knows one lock a name, and a folder may have two.
+    // The lock's own path is the key: the library allows one lock for each key, and a folder may have several.
     const release = await acquire(paths.lock, {
       lockfilePath: paths.lock,
       realpath: false,
@@ -71,7 +71,7 @@ export async function lockCluster(options: LockOptions): Promise<VaultLock> {
       await writeHolder(paths, holder);
       if (wasHeld !== undefined) await confirm(paths, holder, lost);
     } catch (error) {
-      // Where it was lost to another, there is nothing to let go of.
+      // If another process won the lock, it must not be released.
       if (errnoOf(error) !== 'ELOCKED') await release().catch(() => undefined);
       throw error;
     }
@@ -83,8 +83,8 @@ export async function lockCluster(options: LockOptions): Promise<VaultLock> {
 }
 
 /**
- * Since when (ms, by the file system's clock) a living process holds the cluster; undefined when free.
- * What was written before that time is not its work.
+ * Returns when a living process locked the cluster (ms, by the file system's clock), or undefined if it is not locked.
+ * Files written before that time are not that process's work.
  */
 export async function heldSince(
   folder: string,
@@ -130,7 +130,7 @@ async function writeHolder({ holder: path }: LockPaths, holder: Holder): Promise
   }
 }
 
-/** A holder that has certainly ended need not be waited for. Of several who see it, one frees it. */
+/** Frees a lock at once if its holder has certainly ended. If several processes try, only one succeeds. */
 async function freeIfHolderEnded(paths: LockPaths): Promise<void> {
   const holder = await readHolder(paths);
   if (holder === undefined || !ownerHasEnded(holder)) return;
@@ -139,7 +139,7 @@ async function freeIfHolderEnded(paths: LockPaths): Promise<void> {
   try {
     await rename(path, aside);
     const taken = holderSchema.safeParse(JSON.parse(await readText(aside))).data;
-    // Another was quicker, and this is the name of the new holder: give it back.
+    // Another process was faster, and this is the new holder's file: put it back.
     if (taken?.token !== holder.token) {
       await rename(aside, path);
       return;
@@ -151,7 +151,7 @@ async function freeIfHolderEnded(paths: LockPaths): Promise<void> {
   }
 }
 
-/** Two who find a stale lock at once may both think they took it: the one named last has it. */
+/** Two processes that find a stale lock at once may both acquire it. The last one to write the holder file wins. */
 async function confirm(paths: LockPaths, holder: Holder, lost: AbortController): Promise<void> {
   await delay(150 + Math.random() * 100);
   const now = await readHolder(paths);
@@ -171,7 +171,7 @@ async function releaseLock(
     if (now?.token === holder.token) await rm(paths.holder, { force: true });
     await release();
   } catch (error) {
-    // Lost, or released before: nothing is left to let go of.
+    // The lock was lost or already released.
     const code = errnoOf(error);
     if (code === 'ERELEASED' || code === 'ENOTACQUIRED' || code === 'ENOENT') return;
     throw vaultError(error, 'Releasing the lock', paths.lock, 'write');
@@ -188,7 +188,10 @@ async function lockedError(paths: LockPaths, { cluster, kind = 'work' }: LockOpt
   return vaultErrors.locked({ message: `The backups of "${cluster}" ${doing} by ${who}.` });
 }
 
-/** Taken by another, or only not to be kept up: the vault went read-only or away. */
+/**
+ * The lock was either taken by another process, or could not be refreshed because the vault became read-only or
+ * unavailable.
+ */
 function lockLost(cluster: string, folder: string, cause: Error & { errno?: number }) {
   const code = cause.errno === undefined ? 'ENOENT' : getSystemErrorName(cause.errno);
   if (code !== 'ENOENT') {

@@ -13,13 +13,16 @@ export type { VaultProblem } from '../core/ports';
 
 export type Json = Record<string, unknown>;
 
-/** A manifest as read, with what this version does not know of it. */
+/** A parsed manifest, and its raw JSON with any fields that this version does not know. */
 export interface StoredManifest {
   manifest: Manifest;
   raw: Json;
 }
 
-/** What the text says; a problem unless it is a manifest for exactly this file. @param cluster whose folder it lies in */
+/**
+ * Parses a manifest. Returns a problem unless it is valid and belongs to exactly this file. @param cluster the name of
+ * the folder that contains it
+ */
 export function parseManifest(
   path: string,
   text: string,
@@ -48,23 +51,23 @@ export function parseManifest(
   if (manifest.file !== file || !isPlainName(manifest.file)) {
     return damaged(`is next to "${file}", but belongs to another file`);
   }
-  // A cluster that gets another name takes its folder along.
+  // The folder's name wins, because a renamed cluster's folder is renamed too.
   return { manifest: { ...manifest, cluster }, raw };
 }
 
-/** Why a manifest can't be used. */
+/** Describes why a manifest can't be used. */
 export function problem(path: string, error: unknown): VaultProblem {
   return { path, error: toErrorInfo(error) };
 }
 
-/** A manifest brought to the disk under another name: one rename, and it counts. */
+/** A manifest that is synced under a temporary name. One rename makes it valid. */
 export interface PreparedManifest {
   put(): Promise<void>;
   drop(): Promise<void>;
 }
 
 /**
- * Writes the manifest beside its place, so that nothing but a rename is left to do.
+ * Writes a manifest under a temporary name, so that only a rename is left to do.
  *
  * @param file path of the backup's file
  * @param raw the whole JSON object
@@ -100,11 +103,11 @@ export async function replaceManifest(file: string, raw: Json, step: StepHook): 
 }
 
 /**
- * The new manifest with all members of the old file that this version does not know.
+ * Returns the new manifest, with all fields of the old file that this version does not know.
  *
  * @param raw the old file
- * @param before what this version read from it
- * @param after what is to be written
+ * @param before the fields that this version read from it
+ * @param after the fields to write
  */
 export function keepUnknown(raw: Json, before: Json, after: Json): Json {
   const merged: Json = {};

@@ -10,7 +10,7 @@ import { parseManifest, problem } from './manifestFile';
 import type { StoredManifest, VaultProblem } from './manifestFile';
 import { MANIFEST } from './names';
 
-/** A manifest as it is kept in memory: without what only a change of it needs, and never changed itself. */
+/** A cached manifest. It is frozen, and lacks the raw JSON that only an update needs. */
 export interface KnownManifest {
   manifest: Manifest;
   /** `manifest.created` as a number, to sort by. */
@@ -22,7 +22,7 @@ interface CachedReading {
   reading: KnownManifest | VaultProblem;
 }
 
-/** What is known of a vault's folder. */
+/** The cache of one vault. */
 interface KnownFolder {
   /** By cluster, then by the manifest's file name. */
   clusters: Map<string, Map<string, CachedReading>>;
@@ -30,17 +30,17 @@ interface KnownFolder {
   ids: Map<string, Manifest>;
 }
 
-/** A manifest is a page of text; what is larger is none. */
+/** A manifest is about a page of text, so a larger file is not one. */
 const MAX_BYTES = 1 << 20;
 
-/** Reads manifests, each once as long as it does not change. One for all vaults of the process. */
+/** Reads manifests, and caches each until its file changes. All vaults of a process share one reader. */
 export class ManifestReader {
   private readonly roots = new Map<string, KnownFolder>();
 
   /**
-   * Gives undefined when there is no such file (any more).
+   * Returns undefined if the file does not exist.
    *
-   * @param isFile the folder was just seen to have a plain file of that name
+   * @param isFile the folder's listing just showed a regular file with this name
    */
   async read(
     root: string,
@@ -68,10 +68,10 @@ export class ManifestReader {
   }
 
   /**
-   * Looks at many manifests at once, each a plain file when the folder was listed.
+   * Reads many manifests at once. Each was a regular file when the folder was listed.
    *
-   * @param take gets each, with what its file is: undefined where that is no plain one
-   * @returns the names of these; all others have to be looked at one by one
+   * @param onManifest receives each manifest and its backup file's stats, or undefined if that is not a regular file
+   * @returns the names that were read; the others have to be read one by one
    */
   async readMany(
     root: string,
@@ -104,7 +104,7 @@ export class ManifestReader {
     return done;
   }
 
-  /** The manifest as the file has it now, with all its members, for a change of it. */
+  /** Reads a manifest with all its fields, bypassing the cache, for an update. */
   async readWhole(
     root: string,
     cluster: string,
@@ -121,13 +121,13 @@ export class ManifestReader {
     }
   }
 
-  /** Where the manifest of a backup lay when it was last read, by the names of cluster and file. */
+  /** Returns the cluster and the file name at which a backup's manifest was last read. */
   placeOf(root: string, id: string): { cluster: string; name: string } | undefined {
     const manifest = this.roots.get(root)?.ids.get(id);
     return manifest && { cluster: manifest.cluster, name: manifest.file + MANIFEST };
   }
 
-  /** Forgets what is no longer in a cluster's folder. */
+  /** Drops the cached manifests that are no longer in a cluster's folder. */
   keepOnly(root: string, cluster: string, names: readonly string[]): void {
     const { known, ids } = this.of(root, cluster);
     if (known.size <= names.length) return;
@@ -139,7 +139,6 @@ export class ManifestReader {
     }
   }
 
-  /** Keeps what was read. */
   private take(root: string, cluster: string, name: string, facts: FileFacts, text: string) {
     const { known, ids } = this.of(root, cluster);
     const { size, mtimeMs, ctimeMs, ino } = facts;
@@ -171,7 +170,7 @@ function forget(ids: Map<string, Manifest>, cached: CachedReading | undefined): 
   if (ids.get(manifest.id) === manifest) ids.delete(manifest.id);
 }
 
-/** All callers get the same objects, which would be too many to copy for each: nobody can change them. */
+/** Freezes a manifest, because all callers share it. Copying so many for each caller would cost too much. */
 function shared(reading: StoredManifest | VaultProblem): KnownManifest | VaultProblem {
   if ('error' in reading) return reading;
   const { manifest } = reading;
@@ -184,7 +183,7 @@ function frozen<T>(value: T): T {
   return Object.freeze(value);
 }
 
-/** The name of the file that a manifest is about. */
+/** Returns the name of the file that a manifest belongs to. */
 export function fileOf(name: string): string {
   return name.slice(0, -MANIFEST.length);
 }
@@ -193,7 +192,7 @@ function isSame(a: FileFacts, b: FileFacts): boolean {
   return a.mtimeMs === b.mtimeMs && a.ctimeMs === b.ctimeMs && a.size === b.size && a.ino === b.ino;
 }
 
-/** A pipe that nobody writes to would keep who opens it for ever. */
+/** Rejects anything but a small regular file. Opening a pipe without a writer would block forever. */
 function refuseOther(path: string, stat: Stats): void {
   if (stat.isFile() && stat.size <= MAX_BYTES) return;
   if (stat.isSymbolicLink()) {
@@ -205,8 +204,8 @@ function refuseOther(path: string, stat: Stats): void {
 }
 
 /**
- * The manifest of a file that lies in a folder as a vault has it, `<vault>/<cluster>/<file>`; undefined where none
- * lies beside it, or none that is sound and its own.
+ * Reads the manifest of a file at `<vault>/<cluster>/<file>`. Returns undefined if there is no valid manifest for that
+ * file.
  */
 export async function manifestBeside(path: string): Promise<Manifest | undefined> {
   const folder = dirname(resolve(path));

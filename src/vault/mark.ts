@@ -9,25 +9,27 @@ import { FOLDER_MODE, renameSynced, writeNewFile } from './files';
 import { MARK, TEMP } from './names';
 import { newOwner } from './process';
 
-/** What this user knows of the vaults that were in a folder: in a place of its own, as a vault can be away. */
+/**
+ * The vaults that this user has seen in each folder. They are stored outside the vault, because it may be unmounted.
+ */
 export interface KnownVaults {
-  /** Ids of the vaults that had backups there; none where nothing is known. */
+  /** Returns the IDs of the vaults that have had backups in a folder. */
   ids(folder: string): Promise<readonly string[]>;
-  /** Fails silently: who can't remember asks nobody. */
+  /** Fails silently. Without the record, the mount check is skipped. */
   remember(folder: string, id: string): Promise<void>;
 }
 
 const markSchema = z.object({ version: z.literal(1), vault: z.string().min(1) });
-/** Page of text; what is larger is none. */
+/** A larger file is not an identity file. */
 const MAX_BYTES = 4096;
-/** Another process may have made the mark and not yet written it. */
+/** Another process may have created the file but not yet written it. */
 const TRIES = 10;
-/** The mark is the first file that is read: the disks of a share may have to spin up. */
+/** The identity file is the first file that is read, so the disks of a share may have to spin up. */
 const WAKE_UP_MS = 90_000;
 
 /**
- * Tells a vault from the empty folder that is left where its disk or share is not mounted: by a mark in its root, which
- * the first backup sets, and by what is known of the folder.
+ * Distinguishes a vault from the empty folder of an unmounted disk or share. It compares the ID in the vault's root,
+ * which the first backup writes, with the IDs known for that folder.
  */
 export class VaultMark {
   constructor(
@@ -36,16 +38,16 @@ export class VaultMark {
   ) {}
 
   /**
-   * To be called before anything is read or written there.
+   * Call this before reading or writing the vault.
    *
-   * @throws `vault.notMounted` where a vault with backups is known to have been, and is not
+   * @throws `vault.notMounted` if a known vault with backups is no longer in the folder
    */
   async mustBeThere(): Promise<void> {
     const ids = (await this.known?.ids(this.root)) ?? [];
     if (ids.length === 0) return;
     const id = await this.read();
     if (id !== undefined && ids.includes(id)) return;
-    // A damaged mark still counts: the folder of a disk that is not mounted has none. `settle` repairs it.
+    // A damaged identity file still counts, because an unmounted folder has none. `remember` repairs it.
     if (id === undefined && (await this.hasMark())) return;
     const what = id === undefined ? 'missing' : 'a different vault than before';
     throw vaultErrors.notMounted({
@@ -53,18 +55,18 @@ export class VaultMark {
     });
   }
 
-  /** There are backups: from now on this is known to be their vault. Never fails, as they are there in any case. */
+  /** Records that this folder's vault has backups. Never fails, because the backups exist either way. */
   async settle(): Promise<void> {
     try {
       const ids = await this.known?.ids(this.root);
       const id = (await this.read()) ?? (await this.write(ids?.[0]));
       if (ids?.includes(id) === false) await this.known?.remember(this.root, id);
     } catch {
-      // Read-only or full: then nothing is known of it, and nobody is asked.
+      // The disk is read-only or full. The mount check is then skipped.
     }
   }
 
-  /** Somebody has said that a vault begins here, or that this is the one. */
+  /** Starts a vault in this folder, or accepts the one that is there, at the user's request. */
   async begin(): Promise<void> {
     try {
       await mkdir(this.root, { recursive: true, mode: FOLDER_MODE });
@@ -74,7 +76,7 @@ export class VaultMark {
     }
   }
 
-  /** The vault's id; undefined where there is no mark, or none that can be read. */
+  /** Returns the vault's ID, or undefined if the identity file is missing or damaged. */
   async read(): Promise<string | undefined> {
     const path = join(this.root, MARK);
     try {
@@ -96,7 +98,7 @@ export class VaultMark {
     );
   }
 
-  /** Makes the mark; of several who do so at once, all get the id of the first. */
+  /** Creates the identity file. If several processes do so at once, all get the ID of the first. */
   private async write(vault = ulid()): Promise<string> {
     const path = join(this.root, MARK);
     const text = `${JSON.stringify({ version: 1, vault })}\n`;
@@ -111,7 +113,7 @@ export class VaultMark {
       if (first !== undefined) return first;
       await delay(50);
     }
-    // Whoever made it was cut off before it said anything.
+    // The process that created the file was interrupted before it wrote the ID.
     const temp = `${path}.${newOwner().token}${TEMP}`;
     await writeNewFile(temp, text);
     await renameSynced(temp, path);

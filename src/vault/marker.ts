@@ -13,14 +13,14 @@ export interface Marker {
   release(): Promise<void>;
 }
 
-/** A disk that is full must not keep anybody from deleting what fills it. */
+/** A full disk must not prevent deleting the files that fill it. */
 const FULL = ['ENOSPC', 'EDQUOT'];
 
 /**
- * Makes a small file that says who is at work, and keeps its time fresh until released. On a full disk it says nothing,
- * or is not there at all.
+ * Creates a small file that names this process, with a heartbeat until it is released. On a full disk, the file is
+ * empty or is not created.
  *
- * @throws the system's EEXIST when there is one already
+ * @throws EEXIST if the file already exists
  */
 export async function createMarker(path: string): Promise<Marker> {
   const isFull = (error: unknown) => FULL.includes(errnoOf(error) ?? '');
@@ -48,7 +48,7 @@ export async function createMarker(path: string): Promise<Marker> {
   };
 }
 
-/** Whether the marker is there, and whether who made it is still at work. */
+/** Returns whether an owner file exists, and whether its process is still alive. */
 export async function markerState(
   path: string,
   staleMs = STALE_MS,
@@ -56,7 +56,7 @@ export async function markerState(
   try {
     const { mtimeMs } = await lstat(path);
     const text = await readText(path);
-    // Undefined where a crash came before the name was written.
+    // Undefined if the process crashed before it wrote the file's content.
     const owner = unlessInvalid(() => ownerSchema.parse(JSON.parse(text)));
     return Date.now() - mtimeMs < staleMs && !(owner && ownerHasEnded(owner)) ? 'alive' : 'dead';
   } catch (error) {
@@ -65,7 +65,7 @@ export async function markerState(
   }
 }
 
-/** Takes a dead marker away, so that of several who find it one goes on. */
+/** Deletes a dead process's owner file. If several processes try, only one succeeds. */
 export async function clearDeadMarker(path: string, staleMs = STALE_MS): Promise<void> {
   const aside = `${path}.${newOwner().token}${DEAD}`;
   try {
@@ -74,16 +74,16 @@ export async function clearDeadMarker(path: string, staleMs = STALE_MS): Promise
     if (errnoOf(error) === 'ENOENT') return;
     throw error;
   }
-  // Another may have been quicker and what we hold is its new marker: give it back.
+  // Another process was faster, and this is its new file: put it back.
   if ((await markerState(aside, staleMs)) === 'alive') return rename(aside, path);
   await unlink(aside);
 }
 
 /**
- * Runs one change of a backup's manifest at a time, over all processes.
+ * Runs a change of a backup's manifest exclusively, across all processes.
  *
  * @param file path of the backup's file
- * @throws `vault.busy` when another holds it for over ten seconds
+ * @throws `vault.busy` after waiting ten seconds for another process
  */
 export async function changingManifest<T>(file: string, work: () => Promise<T>): Promise<T> {
   const marker = await takeMarker(file + UPDATING, file);

@@ -5,30 +5,30 @@ import { isPart } from '../core/policy/policyBackup';
 import type { Vault } from '../core/ports';
 import { vaultErrors } from './errors';
 
-/** Beside each backup: what the vault knows of it. */
+/** The manifest next to each backup. */
 export const MANIFEST = '.manifest.json';
-/** A backup while it is written. */
+/** A backup that is being written. */
 export const PARTIAL = '.partial';
-/** Held while a manifest is replaced. */
+/** The owner file that exists while a manifest is replaced. */
 export const UPDATING = '.updating';
-/** Stands beside a backup from the first step of its deletion to the last. */
+/** The owner file that exists from the first step of a deletion to the last. */
 export const DELETING = '.deleting';
-/** A manifest that is not yet in its place. */
+/** A manifest that has not been renamed yet. */
 export const TEMP = '.tmp';
-/** A marker taken away from a process that has died. */
+/** A dead process's owner file that is being removed. */
 export const DEAD = '.dead';
-/** The lock of a cluster: a folder whose time is the heartbeat, and who holds it. */
+/** A cluster's lock: a folder whose time is the heartbeat, and a file that names the holder. */
 export const LOCK = '.lock';
 export const LOCK_HOLDER = '.lock.json';
-/** The same for the one who reads backups back: a slow check holds up nobody. */
+/** A separate lock for verification, so that a slow one blocks no other work. */
 export const CHECK_LOCK = '.verify.lock';
 export const CHECK_LOCK_HOLDER = '.verify.lock.json';
-/** The same for copying. Each location that backups are copied to has a lock of its own, whose name starts like this. */
+/** The prefix of the locks for copying. Each target location has its own. */
 export const COPY_LOCK = '.copy.lock';
 
-/** In the root of a vault: that it is one, and which. */
+/** The file in a vault's root that contains its ID. */
 export const MARK = '.vault.json';
-/** Which planned moment got the last backup of a schedule. */
+/** Records the last scheduled time that got its backup. */
 export const SERVED = '.schedule.json';
 
 const ULID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
@@ -37,10 +37,10 @@ const ENDING = /^(\.[A-Za-z0-9]{1,16}){1,4}$/;
 export type BackupName = Parameters<Vault['create']>[0];
 
 /**
- * `<cluster>-<UTC yyyymmddThhmmssZ>[-<label>]-<last 6 of the ULID>.snap[.gpg]`: sorts by time, says what it is, and never
- * meets another.
+ * Returns `<cluster>-<UTC yyyymmddThhmmssZ>[-<label>]-<last 6 of the ULID>.snap[.gpg]`, which is unique, descriptive
+ * and sorts by time.
  *
- * @throws `vault.badRequest` for a name that is not fit for a file
+ * @throws `vault.badRequest` if a part is not valid in a file name
  */
 export function backupFileName({ id, cluster, created, label, ending }: BackupName): string {
   checkClusterName(cluster);
@@ -59,8 +59,8 @@ export function backupFileName({ id, cluster, created, label, ending }: BackupNa
 }
 
 /**
- * The name of a backup that is not a complete one of the cluster as it ran: `….safety.snap`, `….part.swarm.tar`,
- * `….incomplete.swarm.tar`. Who restores by hand sees nothing but names.
+ * Marks the name of a safety, partial or incomplete backup: `….safety.snap`, `….part.swarm.tar`,
+ * `….incomplete.swarm.tar`. Someone who restores by hand sees only file names.
  */
 export function markedFileName(
   file: string,
@@ -76,7 +76,7 @@ export function markedFileName(
 
 const OWN_NAME = /-\d{8}T\d{6}Z-(.+-)?[0-9a-hjkmnp-tv-z]{6}\./;
 
-/** Whether a file is called as `backupFileName` calls them: it is written once, and never again. */
+/** Whether `backupFileName` generated this name. Such a file is written only once. */
 export function isOwnName(file: string): boolean {
   return OWN_NAME.test(file);
 }
@@ -87,16 +87,16 @@ export function checkClusterName(cluster: string): void {
   throw vaultErrors.badRequest({ message: `"${cluster}" can't be used as the name of a cluster.` });
 }
 
-/** A plain file name: no path, no hidden file, nothing that any system reads as more than a name. */
+/** Whether a name has no path, is not hidden, and has no character that is special on any system. */
 export function isPlainName(file: string): boolean {
   // eslint-disable-next-line no-control-regex -- exactly these must not be in a name
   return file !== '' && !file.startsWith('.') && !/[/\\:*?"<>|\u0000-\u001f]/.test(file);
 }
 
 /**
- * Where a backup's file lies; never outside its cluster's folder.
+ * Returns the path of a backup's file, which is never outside its cluster's folder.
  *
- * @throws `vault.outside` when the manifest's names would lead out of the vault
+ * @throws `vault.outside` if the manifest's names would lead out of the vault
  */
 export function backupPath(root: string, { cluster, file }: { cluster: string; file: string }) {
   if (CLUSTER_NAME_PATTERN.test(cluster) && isPlainName(file)) return join(root, cluster, file);

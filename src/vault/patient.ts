@@ -2,19 +2,19 @@ import * as fs from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import writeAtomically from 'write-file-atomic';
 
-/** How long (ms) another program may have a file open before a change of it fails. */
+/** How long to retry a change while another program has the file open. */
 const TO_CHANGE = 5_000;
-/** The same for reading: of many files, each may be one that can't be read at all. */
+/** Shorter for reading, because each of many files may be permanently unreadable. */
 const TO_READ = 1_000;
 
 /**
- * What the system says of a file that another program has open. Windows says so of every file that a virus scanner, a
- * search index or a sync client looks at, and of one that was deleted while somebody reads it; it has the same words for
- * a file that may not be touched at all (libuv, src/win/error.c). A share of Windows says EBUSY to the others too.
+ * The error codes for a file that another program has open. Windows returns them while a virus scanner, a search index
+ * or a sync client reads a file, and for a deleted file that is still open. It uses the same codes for denied access
+ * (libuv, src/win/error.c). A Windows share returns EBUSY to other systems too.
  */
 const HELD = process.platform === 'win32' ? ['EBUSY', 'EPERM', 'EACCES'] : ['EBUSY', 'ETXTBSY'];
 
-/** Does it again as long as another program is in the way; at the end it throws what the system said. */
+/** Retries while another program has the file open. After the timeout, it throws the last error. */
 export async function patiently<T>(work: () => Promise<T>, patience = TO_CHANGE): Promise<T> {
   const giveUp = Date.now() + patience;
   for (let pause = 5; ; pause = Math.min(2 * pause, 200)) {

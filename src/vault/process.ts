@@ -4,19 +4,19 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
 
-/** Who made a lock or a marker. Holds no user name. */
+/** The process that created a lock or an owner file. Contains no user name. */
 export const ownerSchema = z.object({
   host: z.string(),
   pid: z.number().int(),
-  /** Where the pid counts: which boot and process namespace, or which machine; empty where that is not known. */
+  /** The scope in which the PID is valid: a boot and PID namespace, or a machine. Empty if unknown. */
   space: z.string(),
-  /** Tells one marker from the next of the same process. */
+  /** Distinguishes the files of one process. */
   token: z.string(),
 });
 
 export type Owner = z.infer<typeof ownerSchema>;
 
-/** This process as the owner of a new marker. */
+/** Returns this process as the owner of a new file. */
 export function newOwner(): Owner {
   return {
     host: hostname(),
@@ -27,8 +27,8 @@ export function newOwner(): Owner {
 }
 
 /**
- * True only when the owner has certainly ended: same machine, same process namespace, no such process.
- * Everything else is for the heartbeat to tell.
+ * True only if the owner has certainly ended: same machine, same PID namespace, no such process. The heartbeat decides
+ * all other cases.
  */
 export function ownerHasEnded(owner: Owner): boolean {
   if (owner.space === '' || owner.space !== processSpace() || owner.pid === process.pid) {
@@ -59,15 +59,15 @@ function readSpace(): string {
 }
 
 /**
- * Windows and a Mac number the processes of all users alike, and have no name for the machine that is read without
- * starting a program: a file of this user's tells it from others that are called the same.
+ * Windows and macOS have one PID space for all users, but no machine ID that can be read without starting a program. A
+ * random ID in a file of this user distinguishes machines with the same host name.
  */
 function machine(): string {
   const path = join(tmpdir(), 'cluster-backup-machine');
   try {
     writeFileSync(path, randomUUID(), { flag: 'wx', mode: 0o600 });
   } catch {
-    // It is there already; or nothing can be written, and then the heartbeat tells.
+    // The file already exists, or can't be written. In that case the heartbeat decides.
   }
   try {
     const id = readFileSync(path, 'utf8');

@@ -2,10 +2,14 @@ import * as fs from 'node:fs';
 import { callbackify } from 'node:util';
 import { patiently } from './patient';
 
-// Loaded late by import(). A bundler gives only `default` of a late CommonJS package, so its names stand here.
+// Loaded lazily with import(). A bundler exposes only `default` of a lazy CommonJS package, so its names are
+// re-exported here.
 export { lock } from 'proper-lockfile';
 
-/** What the lock works with: its folder may be looked at by other programs while it comes and goes. */
+/**
+ * The file calls for the lock. They retry, because other programs may open the lock folder while it is created or
+ * deleted.
+ */
 export const lockFiles = {
   ...fs,
   mkdir: callbackify((path: string) => patiently(() => fs.promises.mkdir(path))),

@@ -26,16 +26,16 @@ export async function readBackupFile(path: string): Promise<Readable> {
   }
   return Readable.from(atMinimumRate(path, blocks(handle, path, isOwn))).once(
     'close',
-    // A stream that is dropped before its first read has not started the generator that closes.
+    // If the stream is destroyed before its first read, the generator never starts and can't close the file.
     () => void handle.close().catch(() => undefined),
   );
 }
 
-/** A source has to deliver 1 KiB per second, on average of ten minutes. */
+/** A source must deliver 1 KiB per second, averaged over ten minutes. */
 const MINIMUM = { bytes: 600 * 1024, ms: 600_000 };
 
 /**
- * Passes on the contents of a backup, and gives up on a source that stalls. Only the time spent waiting for it counts.
+ * Passes on a backup's bytes, and fails if the source stalls. Only the time spent waiting for the source counts.
  *
  * @throws `vault.ioFailed`
  */
@@ -79,7 +79,7 @@ async function open(path: string): Promise<FileHandle> {
   }
 }
 
-/** While one is worked on, the next one is read. */
+/** Reads the next block while the current one is processed. */
 async function* blocks(handle: FileHandle, path: string, isOwn: boolean): AsyncGenerator<Buffer> {
   const read = async () => {
     const block = takeBlock();
@@ -94,7 +94,7 @@ async function* blocks(handle: FileHandle, path: string, isOwn: boolean): AsyncG
       const block = await next;
       if (block.length === 0) return;
       next = read();
-      // A failure is told when it is asked for.
+      // A failure is thrown when the block is awaited.
       next.catch(() => undefined);
       yield block;
     }

@@ -24,11 +24,11 @@ import { writingHere } from './writer';
 import { STALE_MS } from './heartbeat';
 
 /**
- * Clears away what processes that died have left, and completes what lacked only its last step.
+ * Deletes the leftovers of dead processes, and completes work that lacked only its last step.
  *
- * @param clusters whose folders are looked through
- * @param staleMs without a heartbeat for this long, a process counts as dead
- * @returns a line for each thing done
+ * @param clusters the clusters whose folders are cleaned up
+ * @param staleMs a process without a heartbeat for this long counts as dead
+ * @returns one line for each action
  */
 export async function recoverVault(
   root: string,
@@ -65,10 +65,12 @@ async function recoverDeletions(context: Context, names: string[]): Promise<void
   }
 }
 
-/** Files of the folder, and of no backup: what they lacked is written anew by whoever needs it. */
+/** Files that belong to the folder and not to a backup. They are written again when needed. */
 const OF_FOLDER = [LOCK_HOLDER, CHECK_LOCK_HOLDER, COPY_LOCK, SERVED];
 
-/** A new manifest that lacked only its rename is put in place; others go. Then the markers. */
+/**
+ * Renames new manifests that lacked only that step, and deletes other temporary ones. Then deletes dead owner files.
+ */
 async function recoverManifests(context: Context, names: string[]): Promise<void> {
   const { folder, staleMs } = context;
   for (const name of names.filter((one) => one.endsWith(TEMP))) {
@@ -99,7 +101,7 @@ async function isBeingChanged(file: string, temp: string, staleMs: number): Prom
   return marker === 'alive' || (marker === 'absent' && (await ageOf(temp)) < staleMs);
 }
 
-/** True when the file lies there whole, without a manifest, and this is a whole manifest for it. */
+/** Whether the backup's file is complete but has no manifest, and this temporary manifest is valid for it. */
 async function completes(
   { root, cluster, folder }: Context,
   temp: string,
@@ -113,7 +115,10 @@ async function completes(
   return 'manifest' in reading && stat?.isFile() === true && stat.size === reading.manifest.bytes;
 }
 
-/** A partial is its writer's while a lock beats that was taken before it was begun: the cluster's, or that of copies. */
+/**
+ * Yields partial files without a writer. A partial has one while a live work or copy lock exists that was taken before
+ * the file was written.
+ */
 async function* deadPartials(context: Pick<Context, 'folder' | 'staleMs'>, names: string[]) {
   const partials = names.filter((one) => one.endsWith(PARTIAL));
   if (partials.length === 0) return;

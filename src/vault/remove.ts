@@ -17,12 +17,12 @@ import { kindOf } from './scan';
 export type Discard = (path: string) => Promise<void>;
 
 /**
- * Puts a backup away: its file, then its manifest. A marker hides it from the first step on. Cut off
- * before the file went, the backup is there as it was; after that, `finishRemoval` does the rest.
+ * Deletes a backup: first its file, then its manifest. An owner file hides it from the first step. If this is
+ * interrupted before the file is deleted, the backup is unchanged. After that, `finishRemoval` completes the deletion.
  *
  * @param file path of the backup's file
- * @param still asked while nobody can change the manifest; where it says no, nothing is done
- * @throws `vault.notRemoved`; the backup is then still there
+ * @param shouldDelete called under the manifest's lock; if it returns false, nothing is deleted
+ * @throws `vault.notRemoved`; the backup then still exists
  */
 export async function removeBackup(
   file: string,
@@ -41,7 +41,7 @@ export async function removeBackup(
     if (await isThere(file)) await discardOne(file, discard);
     await step('delete:manifest');
     await discardOne(file + MANIFEST, discard).catch((error: unknown) => {
-      // The file has gone: a manifest the trash does not take has no further use.
+      // The file is gone, so a manifest that the trash rejects is deleted permanently.
       return rm(file + MANIFEST, { force: true }).catch(() => Promise.reject(asError(error)));
     });
     await step('delete:unmark');
@@ -77,8 +77,8 @@ async function discardOne(path: string, discard: Discard): Promise<void> {
 }
 
 /**
- * Deletes for good. Windows keeps the name of a file that somebody reads until it is closed: there it gets another one
- * first, that of an unfinished backup, which whoever clears up after a crash takes away.
+ * Deletes a file permanently. Windows keeps an open file's name until it is closed, so there the file is first renamed
+ * to a partial file, which the crash cleanup deletes.
  */
 export const deleteFile: Discard = async (path) => {
   if (process.platform !== 'win32') return rm(path);
@@ -87,9 +87,9 @@ export const deleteFile: Discard = async (path) => {
 };
 
 /**
- * What is to be done about the marker of a deletion that a crash cut off.
+ * Completes or rolls back a deletion that a crash interrupted.
  *
- * @returns what was done, or undefined while the deletion is still going on
+ * @returns the outcome, or undefined if the deletion is still running
  */
 export async function finishRemoval(
   file: string,

@@ -12,7 +12,7 @@ const KINDS = ['agent', 'editor', 'once'] as const;
 export type RunnerKind = (typeof KINDS)[number];
 
 const noteSchema = ownerSchema.extend({ at: z.iso.datetime() });
-/** A note is renewed once a minute; the rest allows for clocks that differ. */
+/** A record is renewed once a minute. The rest allows for clock differences. */
 const STALE_MS = 5 * 60_000;
 
 // All releases ignore files whose names start like this.
@@ -31,7 +31,10 @@ export async function noteRunner(folder: string, kind: RunnerKind, now: Date): P
   }
 }
 
-/** What has run the schedules of the cluster in this folder, newest first. Throws if a note can't be read. */
+/**
+ * Returns the processes that have run the schedules of the cluster in this folder, newest first. Throws if a record
+ * can't be read.
+ */
 export async function readRunners(folder: string, now: Date) {
   const found = [];
   for (const kind of KINDS) {
@@ -41,7 +44,7 @@ export async function readRunners(folder: string, now: Date) {
       const isRunning = kind !== 'once' && now.getTime() - at < STALE_MS && !ownerHasEnded(note);
       found.push({ kind, host: note.host, at, isRunning });
     } catch (error) {
-      // A full disk or a crash leaves an empty note.
+      // A full disk or a crash leaves an empty record.
       if (errnoOf(error) !== 'ENOENT' && !(error instanceof SyntaxError)) throw error;
     }
   }

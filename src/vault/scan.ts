@@ -13,11 +13,9 @@ import { fileOf, type KnownManifest, type ManifestReader } from './manifestReade
 import { DELETING, isOwnName, MANIFEST } from './names';
 import { FileLimitError } from './smallFile';
 
-/** Files opened at once while listing. */
 const READS = 32;
-/** So many backups are looked at by a thread of their own: fewer are done before one has begun. */
+/** From this many backups on, a thread reads them. Fewer are read before a thread has started. */
 const MANY = 2_000;
-/** Files in the folder of one cluster. */
 const MOST_FILES = 2_000_000;
 
 export interface FoundBackup {
@@ -32,15 +30,15 @@ export interface Scan {
   problems: VaultProblem[];
 }
 
-/** What is in a folder; nothing where the folder is not there (yet). */
+/** Lists a folder. A missing folder is empty. */
 export async function readFolder(folder: string): Promise<Dirent[]> {
   const entries = readdir(folder, { withFileTypes: true });
   return (await unlessMissing(entries, 'Listing the vault', folder)) ?? [];
 }
 
 /**
- * What is in a cluster's folder, by name: whether it is a file. Read piece by piece: a folder of a hundred thousand
- * backups would hold up its thread, which may be the editor's.
+ * Maps each name in a cluster's folder to whether it is a regular file. It reads in batches, because a hundred thousand
+ * backups would block the thread, which may be the editor's.
  */
 async function readCluster(folder: string): Promise<Map<string, boolean>> {
   const entries = new Map<string, boolean>();
@@ -57,7 +55,7 @@ async function readCluster(folder: string): Promise<Map<string, boolean>> {
   }
 }
 
-/** The clusters that have a folder in the vault. Links are no folders of a vault. */
+/** Lists the clusters that have a folder in the vault. Links are ignored. */
 export async function clusterFolders(root: string): Promise<string[]> {
   const entries = await readFolder(root);
   return entries
@@ -68,7 +66,7 @@ export async function clusterFolders(root: string): Promise<string[]> {
 /**
  * Reads all manifests of the given clusters.
  *
- * @param isWhole a folder that can't be read is thrown, instead of being one of the problems
+ * @param isStrict throws if a folder can't be read, instead of returning it as a problem
  */
 export async function scan(
   root: string,
@@ -114,7 +112,7 @@ async function scanCluster(root: string, cluster: string, reader: ManifestReader
       if (isGoing && (await isDeleted(path, facts !== undefined))) return;
       take(reading, facts);
     } catch (error) {
-      // One file that the disk can't read hides no other.
+      // One unreadable file must not hide the others.
       result.problems.push(problem(path + MANIFEST, error));
     }
   });
@@ -125,8 +123,8 @@ async function scanCluster(root: string, cluster: string, reader: ManifestReader
 const idOf = ({ backup }: FoundBackup): string => backup.manifest.id;
 
 /**
- * The backup of an id where it lay when it was last read, looked at anew; undefined where it is not there, or was never
- * read. Among a thousand others, this is a thousand times less work than `scan`.
+ * Reads a backup again from its last known path, which avoids scanning the whole vault. Returns undefined if it is no
+ * longer there, or was never read.
  */
 export async function findAgain(
   root: string,
@@ -145,7 +143,7 @@ export async function findAgain(
   return foundAt(root, reading, file);
 }
 
-/** @param file undefined where there is none */
+/** @param file undefined if the file is missing */
 function foundAt(
   root: string,
   { manifest, time }: KnownManifest,
@@ -157,19 +155,19 @@ function foundAt(
 }
 
 /**
- * Whether a file that was dropped into the vault was written again since it was adopted, as another program does it each
- * night under one name: what is known of it was of what it held before.
+ * Whether an imported file was overwritten since its import, for example by a program that writes the same name every
+ * night. Its manifest then describes the old content.
  */
 export function isWrittenOver(manifest: Manifest, { mtimeMs, size }: FileFacts): boolean {
   const { origin, file, finished, bytes, encryption, verification } = manifest;
   if (origin.kind !== 'adopted' || isOwnName(file)) return false;
   if (Math.floor(mtimeMs) > Date.parse(finished)) return true;
-  // A program that sets the time back. What is encrypted does not tell damage from another content.
+  // Some programs set the file's time back. For an encrypted file, damage can't be distinguished from new content.
   const differs = size !== bytes || verification?.code?.startsWith('verify.') === true;
   return differs && encryption.kind === 'none';
 }
 
-/** What was found when all of it was read no longer counts for a file that is another one by now. */
+/** Adjusts a manifest's verification result if the file has changed since it was verified. */
 function asOnDisk(manifest: Manifest, file: FileFacts): Manifest {
   const { size, ctimeMs } = file;
   if (isWrittenOver(manifest, file)) {
@@ -185,18 +183,21 @@ function asOnDisk(manifest: Manifest, file: FileFacts): Manifest {
   };
 }
 
-/** Undefined where there is no plain file. */
+/** Returns undefined unless the path is a regular file. */
 async function fileAt(path: string): Promise<Stats | undefined> {
   const stat = await kindOf(path);
   return stat?.isFile() === true ? stat : undefined;
 }
 
-/** What has this name, without following a link; undefined if nothing does. */
+/** Returns the stats of a path without following a link, or undefined if it does not exist. */
 export function kindOf(path: string): Promise<Stats | undefined> {
   return unlessMissing(lstat(path), 'Looking for the backup', path);
 }
 
-/** While it is being deleted it is out of sight; cut off before the file went, it is back as it was. */
+/**
+ * A backup is hidden while it is being deleted. It reappears if the deletion was interrupted before the file was
+ * deleted.
+ */
 async function isDeleted(path: string, present: boolean): Promise<boolean> {
   return !present || (await markerState(path + DELETING)) === 'alive';
 }

@@ -10,12 +10,12 @@ import { newOwner } from './process';
 import { makeClusterFolder } from './writer';
 
 const noted = z.object({ moment: z.iso.datetime(), at: z.iso.datetime() });
-/** A line of text; what is larger is none. */
+/** The record is one line, so a larger file is not one. */
 const MAX_BYTES = 1024;
 
 /**
- * What was noted last in a cluster's folder. Undefined also for what can't be read: who knows nothing makes a backup too
- * many rather than one too few.
+ * Reads the last scheduled time that got its backup. Returns undefined if it can't be read: one extra backup is better
+ * than a missing one.
  */
 export async function readServed(folder: string): Promise<ServedMoment | undefined> {
   const path = join(folder, SERVED);
@@ -39,9 +39,9 @@ async function readLine(path: string): Promise<string> {
 }
 
 /**
- * Notes it in place of the last one, in one step.
+ * Replaces the record atomically.
  *
- * @throws `vault.…` as other changes of the vault
+ * @throws `vault.…` like other changes of the vault
  */
 export async function noteServed(folder: string, { moment, at }: ServedMoment): Promise<void> {
   const path = join(folder, SERVED);

@@ -1,11 +1,10 @@
 import { open } from './patient';
 
-/** Bytes of a file with certificates, a key or settings. All certificates that a system trusts have 200 kB. */
+/** The size limit for a file with certificates, a key or settings. All trusted certificates of a system take 200 kB. */
 export const SMALL_FILE_BYTES = 16 * 1024 ** 2;
-/** How long (ms) a file may take. */
 const LONGEST = 20_000;
 
-/** A file is longer or slower than it may be. The message continues a sentence that begins with its name. */
+/** A file is too large or too slow. The message continues a sentence that starts with the file's name. */
 export class FileLimitError extends Error {
   override readonly name = 'FileLimitError';
   constructor(
@@ -16,15 +15,13 @@ export class FileLimitError extends Error {
   }
 }
 
-/** File operations that were given up, by their path. Each holds a thread until the share responds again. */
+/** File operations that timed out, by path. Each blocks a thread until the share responds again. */
 const hanging = new Map<string, Promise<unknown>>();
 
 /**
- * Reads a file that fits into memory. Reading stops at the limit, also for a device that has no end.
+ * Reads a file that fits into memory. Reading stops at the limit, even for an endless device.
  *
- * @param most bytes
- * @param longest milliseconds
- * @throws FileLimitError, what the system says
+ * @throws FileLimitError, or the system's error
  */
 export function readSmallFile(
   path: string,
@@ -40,10 +37,10 @@ export async function readText(path: string): Promise<string> {
 }
 
 /**
- * Gives up file operations that don't respond, as on a disconnected share. They can't be ended: further calls for the same
- * path wait for the first one, so that they don't take all threads.
+ * Runs a file operation with a timeout, for example for a disconnected share. The operation can't be cancelled, so
+ * later calls for the same path wait for it instead of using up all threads.
  *
- * @throws FileLimitError, what `work` throws
+ * @throws FileLimitError, or what `work` throws
  */
 export async function whileResponding<T>(
   path: string,
@@ -74,7 +71,7 @@ export async function whileResponding<T>(
   }
 }
 
-/** Why a file can't be used, to continue a sentence that begins with its name. */
+/** Says why a file can't be used, as the rest of a sentence that starts with its name. */
 export function whyUnreadable(error: unknown): string {
   if (error instanceof FileLimitError) return error.message;
   return `can't be read (${(error as NodeJS.ErrnoException).code ?? 'unknown'})`;

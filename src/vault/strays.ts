@@ -26,20 +26,20 @@ import { makeClusterFolder } from './writer';
 export interface Stray {
   path: string;
   cluster: string | undefined;
-  /** What the file was before it was written over. */
+  /** The file's manifest from before it was overwritten. */
   former?: Manifest;
 }
 
 export interface StrayOptions {
   endings: readonly string[];
-  /** A file must have been left alone for this long (ms). */
+  /** How long a file must be unchanged. */
   settleMs: number;
   staleMs: number;
 }
 
 /**
- * Files of backups that have no manifest, or that of what they were before, and that nobody is writing: in the root and
- * its clusters.
+ * Finds backup files in the root and the cluster folders that have no manifest or an outdated one, and are not being
+ * written.
  */
 export async function findStrays(
   root: string,
@@ -88,7 +88,7 @@ async function straysOf(
   return strays;
 }
 
-/** What a file was that was written over since; undefined for one that is what its manifest says. */
+/** Returns the outdated manifest of an overwritten file, or undefined if the file still matches it. */
 async function formerOf(
   root: string,
   cluster: string,
@@ -102,8 +102,8 @@ async function formerOf(
 }
 
 /**
- * The time of the last change to the file or its name cannot be set back by a copying program, as the
- * time of its content can; what changed since a living holder took the lock is the holder's to finish.
+ * Uses ctime too, because a copying program can set mtime back but not ctime. A file that changed after a living
+ * process took the lock belongs to that process.
  */
 async function isLeftAlone(path: string, settleMs: number, lockedSince: number | undefined) {
   const stat = await lstat(path).catch(() => undefined);
@@ -114,12 +114,11 @@ async function isLeftAlone(path: string, settleMs: number, lockedSince: number |
 }
 
 /**
- * Makes a stray a backup: moves it into its cluster's folder where it is not there, and writes its
- * manifest. Cut off in between, it is a stray again.
+ * Imports an unmanaged file: moves it into its cluster's folder if necessary, and writes its manifest. If this is
+ * interrupted, the file stays unmanaged.
  *
- * @param former id of the backup that the file was before: its manifest is replaced
- * @throws `vault.outside` for what is not a plain file of this vault, `vault.exists` when there is a
- *   manifest already
+ * @param previousId the ID of the backup that the file was before, whose manifest is replaced
+ * @throws `vault.outside` if it is not a regular file of this vault, `vault.exists` if it already has a manifest
  */
 export async function adoptStray(
   root: string,
@@ -146,7 +145,7 @@ export async function adoptStray(
         await refuseIfThere(target);
         await renameSynced(path, target);
       }
-      // A share may not know modes; the folder above is closed all the same.
+      // A share may not support modes. The parent folder is still private.
       await closeToOthers(target).catch(() => undefined);
       await step('adopt:manifest');
       await replaceManifest(target, { ...manifest, file }, step);
@@ -167,7 +166,7 @@ async function checkIsOurs(root: string, path: string): Promise<void> {
   throw vaultErrors.outside({ message: `${path} is not a regular file in the vault ${root}.` });
 }
 
-/** @param former id of the manifest that may be there */
+/** @param previousId the ID of a manifest that is allowed to exist */
 async function refuseIfThere(path: string, former?: string): Promise<void> {
   if (!(await succeeds(lstat(path)))) return;
   if (former !== undefined && (await manifestBeside(fileOf(path)))?.id === former) return;

@@ -8,17 +8,17 @@ import { clusterFolders } from './scan';
 
 export interface WatchOptions {
   root: string;
-  /** Changes within this time (ms) are told once. */
+  /** Changes within this time are reported once. */
   debounceMs: number;
-  /** How often (ms) to look, for shares that tell no changes. */
+  /** How often to poll, for shares that send no change events. */
   pollMs: number;
-  /** When (ms) after a change to tell it again: a file dropped in counts only once left alone. */
+  /** A change is reported again after this time, because a new file is imported only once it stops changing. */
   settleMs: number;
-  /** Throws where the folder must not be made: it belongs to a share that is not mounted. */
+  /** Throws if the folder must not be created, because it belongs to an unmounted share. */
   mayMake: () => Promise<void>;
 }
 
-/** Tells when the vault changes, whoever changes it; also where the system sends no such events. */
+/** Reports changes of the vault by any process, even if the file system sends no events. */
 export class FolderWatch {
   private readonly watchers = new Map<string, FSWatcher>();
   private seen = '';
@@ -56,7 +56,7 @@ export class FolderWatch {
     this.watchers.clear();
   }
 
-  /** Watches folders that came, forgets those that went, and compares with what was seen last. */
+  /** Watches new folders, stops watching deleted ones, and compares with the previous state. */
   private look(first: boolean): Promise<void> {
     this.looking ??= this.lookNow(first)
       .catch(() => undefined)
@@ -96,7 +96,7 @@ export class FolderWatch {
       });
       this.watchers.set(folder, watcher);
     } catch {
-      // No events here (too many watches, or a share): the poll sees it.
+      // Without events (too many watches, or a share), polling detects the changes.
     }
   }
 
@@ -114,13 +114,13 @@ export class FolderWatch {
   }
 }
 
-/** Progress of a writer, heartbeats and passing files change nothing that is shown. */
+/** A writer's progress, heartbeats and temporary files don't affect what is shown. */
 function matters(event: string, name: string | null): boolean {
   if (name === null) return true;
   if (name === LOCK) return event === 'rename';
-  // A check that begins or ends changes nothing either: what it finds comes with the manifest.
+  // Neither does the start or end of a verification. Its result arrives with the manifest.
   if (name.startsWith(CHECK_LOCK) || name.startsWith(COPY_LOCK)) return false;
-  // Stands in for a backup that has gone: nothing of it is shown.
+  // Schedule records are not shown.
   if (name.startsWith(SERVED)) return false;
   const passing = [PARTIAL, TEMP, UPDATING];
   return !name.startsWith(LOCK_HOLDER) && !passing.some((ending) => name.endsWith(ending));

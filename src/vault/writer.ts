@@ -15,27 +15,30 @@ import { changingManifest } from './marker';
 import { atOnce, isOnOwnDisk } from './ownDisk';
 import { backupFileName, MANIFEST, markedFileName, PARTIAL, type BackupName } from './names';
 
-/** Small chunks are gathered, so that each write to the disk or the share is worth its way. */
+/** Small chunks are collected into blocks, so that each write to the disk or share is large enough to be efficient. */
 const BLOCK = 1 << 18;
-/** One is filled while the others are written: neither the disk nor who brings the bytes waits for the other. */
+/** One block is filled while the others are written, so that the disk and the source don't wait for each other. */
 const BLOCKS = 3;
-/** A disk begins with what it has got after so many bytes: else all of it waits for the end, a second or two a GB. */
+/** A sync starts after this many bytes. Otherwise the final sync would take one or two seconds for each GB. */
 const SYNC_EVERY = 1 << 26;
 
-/** Backups that this process is writing now: `recover` leaves them alone, lock or not. */
+/** The partial files that this process is writing. The crash cleanup skips them, even without a lock. */
 export const writingHere = new Set<string>();
 
 type CommitManifest = Parameters<VaultWriter['commit']>[0];
 
-/** Writes one backup under another name; see `VaultWriter`. */
+/** Writes one backup under a temporary name. See `VaultWriter`. */
 export class FolderWriter implements VaultWriter {
   private readonly hash = createHash('sha256');
   private bytes = 0;
   private block: Buffer = Buffer.allocUnsafe(BLOCK);
   private filled = 0;
-  /** The writes under way, each to its own place: each gives its block back. A failure shows at a later call. */
+  /**
+   * The pending writes, each at its own offset. Each resolves with its block for reuse. A failure is thrown by a later
+   * call.
+   */
   private readonly writing: Promise<Buffer>[];
-  /** Bytes that the disk was told to keep, and whether it is at it. */
+  /** The bytes for which a sync was started, and the running sync. */
   private synced = 0;
   private syncing: Promise<void> | undefined;
   private state: 'open' | 'committed' | 'aborted' = 'open';
@@ -51,13 +54,13 @@ export class FolderWriter implements VaultWriter {
     private readonly step: StepHook,
     private readonly onKept: () => Promise<void>,
   ) {
-    // What is written at once needs no second block.
+    // Synchronous writes need no second block.
     this.writing = Array.from({ length: isOwn ? 0 : BLOCKS - 1 }, () =>
       Promise.resolve(Buffer.allocUnsafe(BLOCK)),
     );
   }
 
-  /** @param onKept called once the backup counts; never fails */
+  /** @param onCommitted called when the backup is complete; never fails */
   static async open(
     root: string,
     name: BackupName,
@@ -132,7 +135,7 @@ export class FolderWriter implements VaultWriter {
     writingHere.delete(this.partial);
     await rm(this.partial, { force: true }).catch(() => undefined);
     if (!this.renamed) return;
-    // Only what this writer itself had put there.
+    // Deletes only the files that this writer created.
     await rm(this.path + MANIFEST, { force: true }).catch(() => undefined);
     await rm(this.path, { force: true }).catch(() => undefined);
   }
@@ -184,7 +187,7 @@ export class FolderWriter implements VaultWriter {
     });
   }
 
-  /** Hands the block to the disk and goes on filling another one. */
+  /** Starts writing the block, and continues with another one. */
   private async flush(): Promise<void> {
     const { block, filled } = this;
     const bytes = block.subarray(0, filled);
@@ -199,16 +202,16 @@ export class FolderWriter implements VaultWriter {
     if (this.isOwn && this.bytes - this.synced >= SYNC_EVERY) await this.syncAhead();
   }
 
-  /** Goes on meanwhile; a disk that is slower is waited for the next time. */
+  /** Starts a sync in the background. The next call waits for it if the disk is slow. */
   private async syncAhead(): Promise<void> {
-    // It tells a failure only once.
+    // The previous sync is awaited, because the system reports a failure only once.
     await this.syncing;
     this.synced = this.bytes;
     this.syncing = this.handle.datasync();
     this.syncing.catch(() => undefined);
   }
 
-  /** All that was handed to the disk. */
+  /** Waits for all pending writes and the running sync. */
   private async written(): Promise<void> {
     await Promise.all([...this.writing, this.syncing]);
   }
@@ -228,7 +231,7 @@ export class FolderWriter implements VaultWriter {
   }
 }
 
-/** Makes the folder of a cluster; a link in its place is refused. */
+/** Creates the folder of a cluster. A link with that name is rejected. */
 export async function makeClusterFolder(folder: string): Promise<void> {
   await makeFolder(folder);
   if ((await lstat(folder)).isDirectory()) return;

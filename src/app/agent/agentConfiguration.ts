@@ -17,34 +17,41 @@ import { systemById, systems } from '../../systems/registry';
 import { readConfigFile, readConfigText } from '../configFiles';
 
 export interface AgentConfigurationOptions {
-  /** The files that count now, absolute. */
+  /** Returns the absolute paths of the current configuration files. */
   files: () => readonly string[] | Promise<readonly string[]>;
-  /** Absolute folder; where a file names no vault. */
+  /** The absolute vault folder for files that name no vault. */
   defaultVault: string;
   log: Log;
 }
 
-/** What the agent goes by: the configuration files, read anew when they changed. */
+/** The agent's configuration. Files are read again when they change. */
 export interface AgentConfiguration {
   /**
-   * The clusters with a policy. For one whose entry can't be read any more, what was read before holds, and its problem
-   * is named; all problems are logged, once until the file changes.
+   * Returns the clusters that have a policy. A cluster whose entry became invalid keeps its previous configuration and
+   * gets a `problem`. Each problem is logged once until the file changes.
    *
-   * @throws `config.unreadable`, `config.invalid` where a file as a whole is no good; what was read before holds
+   * @throws `config.unreadable`, `config.invalid` if a whole file is unusable; the previous configuration stays in
+   *   effect
    */
   clusters(): Promise<AgentCluster[]>;
-  /** As last read; of an entry that was never read whole, what could be. @param key as in `AgentCluster` */
+  /**
+   * Returns the configuration as last read, or the readable part of an entry that was never valid. @param key as in
+   * `AgentCluster`
+   */
   find(key: string): ClusterConfig | undefined;
-  /** All clusters of the vaults that a cluster with a policy uses, by the vault's folder. */
+  /** Returns all clusters in the vaults that a cluster with a policy uses, by vault folder. */
   vaults(): Map<string, { name: string; system: string }[]>;
-  /** Environment variables that hold secrets: those that the files name, and those that systems read by themselves. */
+  /**
+   * Returns the environment variables that contain secrets: those named in the files, and those that systems read
+   * directly.
+   */
   secretVariables(): Set<string>;
 }
 
 interface Known {
   stamp: string;
   clusters: ClusterConfig[];
-  /** Why entries can't be read now, by the cluster's name; `unread`: they never could. */
+  /** Why entries are invalid, by cluster name. `unread` means that the entry was never valid. */
   problems: Map<string, Pick<AgentCluster, 'problem' | 'unread'>>;
 }
 
@@ -69,7 +76,7 @@ export function createAgentConfiguration(options: AgentConfigurationOptions): Ag
     return { stamp, ...(await kept(parsed, before)) };
   }
 
-  /** The clusters of a file, with what holds for those whose entries can't be read. */
+  /** Returns the clusters of a file. An invalid entry is replaced with its previous version or its readable part. */
   async function kept(
     { file, clusters, problems }: ParsedConfig,
     before: Known | undefined,
@@ -143,14 +150,14 @@ function wordsOf(file: string, { line, message }: ConfigProblem): string {
   return `${file}:${line}: ${message}`;
 }
 
-/** A secret that will be missing once it is needed. */
+/** A secret that a run will need but that is missing. */
 export interface MissingSecret {
   need: SecretNeed;
   message: string;
   next: string;
 }
 
-/** Which secrets of a cluster and of its policy's hooks are not there, so that it is told before the first run. */
+/** Returns the missing secrets of a cluster and its hooks, so that they can be reported before the first run. */
 export async function missingSecrets(
   config: ClusterConfig,
   lookup: SecretLookup,
@@ -183,10 +190,10 @@ const fileShape = z.object({
 });
 
 /**
- * What can still be read of a cluster's entry that is no good as a whole: where its backups lie and what its policy asks
- * for, so that it can be told how they stand, and to whom. Nothing may be done by it.
+ * Reads the vault and the policy of an invalid cluster entry, so that its status can still be reported to the right
+ * recipients. Never run an operation with the result.
  *
- * @returns undefined where it asks for no policy
+ * @returns undefined if the entry has no policy
  */
 export async function unreadEntry(
   file: string,
@@ -202,7 +209,7 @@ export async function unreadEntry(
   const system = options.systems.find(({ id }) => id === entry.system);
   return {
     name,
-    // Empty: not known.
+    // Empty if the cluster type is unknown.
     system: system?.id ?? '',
     file,
     vault: vault === undefined ? options.defaultVault : resolveConfigPath(file, vault),
@@ -212,7 +219,7 @@ export async function unreadEntry(
   };
 }
 
-/** By a policy that can't be meant nothing is expected; who is told of it counts all the same. */
+/** Returns the policy if it is valid, otherwise only its notifications. */
 function policyOf(
   wanted: Record<string, unknown>,
   system: SystemDefinition | undefined,

@@ -19,7 +19,7 @@ import { Listings } from './listings';
 import type { RunnerKind } from '../../vault/runners';
 import { noteRunner } from '../../vault/runners';
 
-/** What of the operations the agent has done; in the editor they run in processes of their own. */
+/** The operations that the agent calls. In the editor, they run in separate processes. */
 export type AgentOperations = Pick<
   Operations,
   | 'scheduledBackup'
@@ -35,7 +35,7 @@ export type AgentOperations = Pick<
 export interface AgentWorkOptions {
   configuration: AgentConfiguration;
   operations: AgentOperations;
-  /** Asks nobody. Throws, or gives undefined, where a secret is missing. */
+  /** Never prompts. Throws or returns undefined if a secret is missing. */
   lookup: SecretLookup;
   clock: Clock;
   log: Log;
@@ -44,13 +44,13 @@ export interface AgentWorkOptions {
   runner?: RunnerKind;
 }
 
-/** Megabytes a second that checks read where the policy does not say. */
+/** The default read rate for verification. */
 const RATE_MB = 50;
 
-/** The agent's work over the operations. Secrets are looked up for each run, and let go of with it. */
+/** Implements the agent's work with the operations. Secrets are looked up for each run and not kept afterwards. */
 export function createAgentWork(options: AgentWorkOptions): AgentWork {
   const { configuration, operations, lookup, clock, log, listings = new Listings() } = options;
-  /** Clusters that had backups in their vaults, by their keys. */
+  /** The keys of clusters that have had backups in their vault. */
   const filled = new Set<string>();
   const noteRunner = options.runner && runnerNotes(options.runner, clock);
   const context = (signal: AbortSignal, progress = () => {}): RunContext => ({
@@ -61,7 +61,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
   });
   const configOf = ({ key, name, problem, unread }: AgentCluster): ClusterConfig => {
     const config = configuration.find(key);
-    // Of one that was never read whole, neither the connection nor the encryption is known.
+    // If the entry was never valid, its connection and encryption are unknown.
     if (unread && problem) throw configErrors.invalid(problem);
     if (config !== undefined) return config;
     const message = `Cluster "${name}" is no longer in the configuration.`;
@@ -70,7 +70,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
   const resolved = (config: ClusterConfig): Promise<ResolvedCluster> =>
     resolveCluster(config, systemOf(config), lookup);
 
-  /** Where a policy's backups lie; a vault takes no secret. */
+  /** Returns where a policy's backups are stored. Secrets are only looked up for a platform. */
   const placeOf = async (config: ClusterConfig): Promise<PolicyPlace> =>
     isHosted(config)
       ? { cluster: await resolved(config), mode: config.policy?.mode }
@@ -156,7 +156,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
         context(signal, heard),
       );
       const error = reports?.find((report) => report.error !== undefined)?.error;
-      // Another process or vault is copying there: that is no failure, and the turn of this one comes again.
+      // Another process or vault is copying to this location. That is no failure: the copy is tried again later.
       if (reports === undefined || error?.code === 'vault.locked') return false;
       if (error !== undefined) throw fromErrorInfo(error);
       return true;
@@ -193,7 +193,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
         for (const file of removed) log.info(`Cleaned up after a crash: ${file}.`);
         for (const id of adopted) log.info(`Imported a backup file in the vault ${vault}: ${id}.`);
       } catch (error) {
-        // One vault out of reach must not keep the others waiting.
+        // One unreachable vault must not block the others.
         if (signal.aborted) throw error;
         const { code, message } = toErrorInfo(error);
         log.warn(`The vault ${vault} could not be cleaned up: ${message} [${code}]`);
@@ -201,9 +201,11 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     }
   }
 
-  /** What a run that was cut off has left in a cluster, e.g. paused containers, does not wait for the next backup. */
+  /**
+   * Undoes what interrupted runs left in the clusters, such as paused containers, without waiting for the next backup.
+   */
   async function resumeAll(signal: AbortSignal): Promise<void> {
-    // What can't be read is told with the agent's first turn.
+    // The agent's first cycle reports an unreadable configuration.
     const clusters = await configuration.clusters().catch(() => []);
     const resume = async (cluster: AgentCluster): Promise<void> => {
       try {
@@ -213,7 +215,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       } catch (error) {
         if (signal.aborted) throw error;
         const { code, message } = toErrorInfo(error);
-        // Who works on the cluster does it first; missing secrets are told by themselves.
+        // The lock's owner resumes the work itself, and missing secrets are reported separately.
         if (code === 'vault.locked' || code === 'config.secretMissing') return;
         log.warn(
           `Cluster "${cluster.name}": an interrupted run could not be completed: ${message} [${code}]`,
@@ -223,7 +225,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     await Promise.all(clusters.filter(({ unread }) => unread !== true).map(resume));
   }
 
-  /** Those of its vault: what a platform keeps takes a connection. */
+  /** Lists the vault only, because listing a platform needs a valid connection. */
   async function unreadBackups({ key, name }: AgentCluster): Promise<PolicyBackup[]> {
     const vault = configuration.find(key)?.vault;
     if (vault === undefined) return [];
@@ -233,7 +235,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     );
   }
 
-  /** What opens a cluster's backups, and nothing else; where the key is elsewhere, there is nothing. */
+  /** Looks up only the secrets that decrypt a cluster's backups. Returns none if they are missing on this machine. */
   async function decryptionOf(config: ClusterConfig): Promise<DecryptionSecrets> {
     try {
       return (await resolved({ ...config, connection: withoutSecrets(config) })).decryption;
@@ -245,7 +247,8 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
 }
 
 /**
- * A folder that is not mounted looks like an empty vault; the cluster's own folder stays when its last backup is deleted.
+ * Detects an unmounted vault, which looks like an empty one: a cluster's folder remains even after its last backup is
+ * deleted.
  *
  * @throws `vault.notMounted`
  */
@@ -275,7 +278,7 @@ function withoutSecrets(config: ClusterConfig): Record<string, unknown> {
   return Object.fromEntries(fields.filter(([field]) => !secretFields.includes(field)));
 }
 
-/** Where a policy's backups lie, in words. */
+/** Names the location of a policy's backups, for messages and as a key. */
 function folderOf(config: ClusterConfig): string {
   return isHosted(config) ? `the platform of "${config.name}"` : config.vault;
 }
@@ -290,7 +293,7 @@ const RENEW_MS = 50_000;
 /** Returns a function that records, in the background, that this process runs the schedules of a cluster. */
 function runnerNotes(kind: RunnerKind, clock: Clock): (cluster: ClusterConfig) => void {
   const noted = new Map<string, number>();
-  // One write at a time in each vault: a dead share takes only one thread.
+  // One write at a time for each vault, so that an unresponsive share blocks only one thread.
   const queues = new Map<string, Promise<unknown>>();
   return ({ vault, name, policy }) => {
     const folder = join(vault, name);

@@ -15,24 +15,23 @@ export interface HookCommand {
   /** Program and arguments. */
   command: readonly string[];
   env: Record<string, string | undefined>;
-  /** Where it runs, absolute; relative paths of the program are meant from there. */
+  /** The absolute working directory. A relative program path is resolved against it. */
   folder: string;
-  /** Milliseconds. */
   timeout: number;
-  /** Taken out of what it prints. */
+  /** Values to redact from the output. */
   secrets: readonly string[];
-  /** Milliseconds between the request to end and the end by force. Default: 5 seconds. */
+  /** The time between SIGTERM and SIGKILL. Default: 5 seconds. */
   grace?: number;
 }
 
 const GRACE_MS = 5_000;
-/** Output may come from what the hook left running: it is not waited for any longer than this. */
+/** How long to wait for output after the hook exits. A process that it left running may keep the pipes open. */
 const DRAIN_MS = 500;
 const isWindows = process.platform === 'win32';
 
 /**
- * Runs a hook's program to its end, without a shell and without input; what it prints goes to the log. At the end of its
- * time, or when cancelled, it is ended with all that it started.
+ * Runs a hook's program without a shell or input, and logs its output. On timeout or cancellation, it is killed with
+ * all its child processes.
  *
  * @throws `agent.hookFailed`, `agent.hookTimeout`, `agent.hookNotStarted`, `core.cancelled`
  */
@@ -45,7 +44,7 @@ export async function runCommand(hook: HookCommand, log: Log, signal: AbortSigna
     cwd: hook.folder,
     env: hook.env,
     stdio: ['ignore', 'pipe', 'pipe'],
-    // A group of its own, so that all of it can be ended.
+    // A separate process group, so that its children can be killed too.
     detached: !isWindows,
     windowsHide: true,
   }) as ChildProcessByStdio<null, Readable, Readable>;
@@ -81,7 +80,7 @@ export async function runCommand(hook: HookCommand, log: Log, signal: AbortSigna
   }
 }
 
-/** What runs scripts that Windows would open in an editor, or run by another program than the one meant. */
+/** Interpreters for scripts that Windows would open in an editor or run with the wrong program. */
 const RUN_BY: Readonly<Record<string, readonly string[]>> = {
   '.ps1': ['powershell', '-File'],
   '.js': ['node'],
@@ -91,7 +90,7 @@ const RUN_BY: Readonly<Record<string, readonly string[]>> = {
   '.sh': ['bash'],
 };
 
-/** Batch files run as they are, and scripts whose first line names their program. */
+/** Rejects a script that needs an interpreter. Batch files and scripts with a `#!` line run as they are. */
 async function mustBeRunnable(path: string): Promise<void> {
   const runBy = RUN_BY[extname(path).toLowerCase()];
   if (runBy === undefined || (await beginning(path)) === '#!') return;
@@ -113,7 +112,7 @@ async function beginning(path: string): Promise<string> {
   }
 }
 
-/** Ends the child's group once the signal is aborted. What is given back waits for that to be over. */
+/** Kills the child's process group when the signal is aborted. The returned function waits until that is done. */
 function stopping(child: ChildProcess, signal: AbortSignal, grace: number): () => Promise<void> {
   let stopped: Promise<void> | undefined;
   const stop = () => {
@@ -133,7 +132,7 @@ async function endGroup(child: ChildProcess, grace: number): Promise<void> {
   signalGroup(child, 'SIGKILL');
 }
 
-/** Whether there was anybody to be told. */
+/** Returns whether a process received the signal. */
 function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals | 0): boolean {
   if (pid === undefined) return false;
   if (isWindows && signal !== 0) {
@@ -150,14 +149,11 @@ function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals | 0): boolean
   }
 }
 
-/** How much of a hook's output is kept, in bytes. */
 export const OUTPUT_BYTES = 64 * 1024;
 
 /**
- * Hands out what a hook prints, line by line, up to a limit; the rest is read and dropped, so that a hook is never held
- * up by a full pipe.
- *
- * @param limit bytes
+ * Passes a hook's output to a callback line by line, up to a limit. The rest is read and dropped, so that a full pipe
+ * never blocks the hook.
  */
 export function linesOf(
   streams: readonly Readable[],

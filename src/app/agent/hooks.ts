@@ -21,11 +21,11 @@ export interface HooksOptions {
   lookup: SecretLookup;
   env: Environment;
   log: Log;
-  /** Aborted when the agent stops: notices are then tried no further. */
+  /** Aborted when the agent stops. Notifications are not retried after that. */
   signal: AbortSignal;
-  /** Milliseconds before each further try of a notice. Default: 1, 5 and 25 seconds. */
+  /** The delay before each retry of a notification. Default: 1, 5 and 25 seconds. */
   pauses?: readonly number[];
-  /** Milliseconds that a notice gets once the agent stops. Default: 5 seconds. */
+  /** How long a notification may still take after the agent stops. Default: 5 seconds. */
   grace?: number;
 }
 
@@ -35,7 +35,7 @@ const TIMEOUT_MS = 60_000;
 const PAUSES_MS = [1_000, 5_000, 25_000];
 const GRACE_MS = 5_000;
 
-/** Hooks and notices as a policy has them: commands that are run, addresses that are told. */
+/** Runs the hooks and sends the notifications of a policy, as commands or webhooks. */
 export function createHooks(options: HooksOptions): AgentTells {
   const { configuration, lookup, env, log } = options;
   const queues = new NoticeQueues();
@@ -109,7 +109,7 @@ export function createHooks(options: HooksOptions): AgentTells {
     );
   }
 
-  /** Tries again, as whoever is told may be out of reach for a moment. Never throws. */
+  /** Retries, because the recipient may be unreachable for a moment. Never throws. */
   async function persistent(
     cluster: AgentCluster,
     hook: Hook,
@@ -152,21 +152,20 @@ function hooksOf({ policy }: AgentCluster, list: List): [number, Hook][] {
   return (policy[list] ?? []).map((hook, index) => [index, hook]);
 }
 
-/** A hook's limit in milliseconds. */
 function milliseconds(timeout: string | undefined): number {
   const interval = timeout === undefined ? undefined : parseInterval(timeout, 'vault');
   if (interval === undefined) return TIMEOUT_MS;
   return Math.min(addInterval(new Date(0), interval).getTime(), LONGEST_MS);
 }
 
-/** A timer takes no more. */
+/** The longest delay that a timer accepts. */
 const LONGEST_MS = 2 ** 31 - 1;
 
-/** A signal that follows another one a little later; one for all notices, however many wait. */
+/** Returns a signal that is aborted a grace period after the given one. All waiting notifications share it. */
 function afterGrace(signal: AbortSignal, grace: number): AbortSignal {
   const controller = new AbortController();
   const start = () => {
-    // What goes on by then keeps the process by itself.
+    // Work that is still running keeps the process alive by itself.
     setTimeout(() => controller.abort(), grace).unref();
   };
   if (signal.aborted) start();
@@ -179,8 +178,8 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const STORED_SECRETS = 'CLUSTER_BACKUP_SECRET_';
 
 /**
- * Whether a variable may hold a secret or the name of its file: one that the configuration names, or a stored one's. In
- * any letter case, as Windows takes them.
+ * Whether a variable may contain a secret or the path of a secret's file: the configuration names it, or it has the
+ * prefix of stored secrets. Case is ignored, as on Windows.
  */
 export function isSecretVariable(name: string, named: ReadonlySet<string>): boolean {
   const upper = name.toUpperCase();
@@ -189,18 +188,14 @@ export function isSecretVariable(name: string, named: ReadonlySet<string>): bool
   return [...named].some((one) => [upper, value].includes(one.toUpperCase()));
 }
 
-/** Values that must not show in what a hook prints. */
+/** Returns the values to redact from a hook's output. */
 export function secretsOf(env: Environment, named: ReadonlySet<string>): string[] {
   return Object.entries(env).flatMap(([name, value]) =>
     value && isSecretVariable(name, named) ? [value] : [],
   );
 }
 
-/**
- * What a hook's command finds in its environment: what this process has, without secrets, and what happened.
- *
- * @param named variables that hold secrets
- */
+/** Returns the environment of a hook's command: that of this process without secrets, plus the event. */
 export function hookEnvironment(
   env: Environment,
   named: ReadonlySet<string>,
@@ -209,7 +204,7 @@ export function hookEnvironment(
   const kept = Object.entries(env).filter(([name]) => !isSecretVariable(name, named));
   return {
     ...Object.fromEntries(kept),
-    // What is not known is empty, also where an outer process had set it.
+    // Unknown values are empty, even if a parent process had set them.
     CLUSTER_BACKUP_EVENT: event.kind,
     CLUSTER_BACKUP_CLUSTER: event.cluster,
     CLUSTER_BACKUP_SCHEDULE: event.schedule ?? '',

@@ -3,35 +3,35 @@ import { agentErrors } from '../../core/agent/problem';
 import type { Failure } from '../../core/agent/noticeBook';
 import { failureOf } from '../../core/agent/runs';
 
-/** How long (ms) a vault on a share or a platform may take to list its backups. */
+/** How long a vault on a share or a platform may take to list its backups. */
 const LIMIT_MS = 60_000;
 
-/** What hangs at a place: why nothing is begun there, and how many calls have not come back yet. */
+/** A location that does not respond: its error, and the number of calls that have not returned. */
 interface Hanging {
   error: Failure;
   calls: number;
 }
 
 /**
- * Listings with a limit. A dead share answers to nothing, not even to being cancelled: what hangs there is left behind,
- * and nothing further is begun at that place before it has come to its end. So that this is one small call and not one
- * for each of its clusters, a vault has to show that it answers before it is listed; `watch` has it do so all the time.
+ * Lists backups with a timeout. A call to an unresponsive share can't even be cancelled, so it is abandoned, and no
+ * other call to that location starts until it returns. A vault is probed before it is listed, so that only one small
+ * call hangs instead of one for each cluster. `watch` probes continuously.
  */
 export class Listings {
   private readonly hanging = new Map<string, Hanging>();
-  /** Questions on their way, by vault. */
+  /** The running probes, by vault. */
   private readonly asked = new Map<string, Promise<unknown>>();
   private changed = (): void => undefined;
 
-  /** @param ask gets an answer from a vault's very server: NFS has cached ones to most questions, but not to this */
+  /** @param probeServer must reach the vault's server: NFS answers most calls from its cache, but not `statfs` */
   constructor(
     private readonly limit = LIMIT_MS,
     private readonly ask: (vault: string) => Promise<unknown> = statfs,
   ) {}
 
   /**
-   * @param place the vault's folder, or what tells a platform apart
-   * @throws `agent.vaultSilent`, what the listing throws
+   * @param location the vault's folder, or a name that identifies a platform
+   * @throws `agent.vaultSilent`, or what the listing throws
    */
   async within<T>(place: string, list: (signal: AbortSignal) => Promise<T>): Promise<T> {
     this.refuseHanging(place);
@@ -39,7 +39,7 @@ export class Listings {
   }
 
   /**
-   * Resolves once a vault has answered, whatever it said.
+   * Resolves when the vault responds, even with an error.
    *
    * @throws `agent.vaultSilent`
    */
@@ -57,10 +57,10 @@ export class Listings {
   }
 
   /**
-   * Asks vaults again and again whether they answer: one that has died is known within two thirds of the limit.
+   * Probes the vaults repeatedly. An unresponsive vault is detected within two thirds of the timeout.
    *
-   * @param changed called when one has died, and when it is back
-   * @returns what ends it
+   * @param changed called when a vault stops responding, and when it responds again
+   * @returns a function that stops the probing
    */
   watch(vaults: () => Iterable<string>, changed: () => void): () => void {
     this.changed = changed;
@@ -74,12 +74,12 @@ export class Listings {
     };
   }
 
-  /** Why nothing is begun at a place. */
+  /** Returns the error of a location that does not respond. */
   problemAt(place: string): Failure | undefined {
     return this.hanging.get(place)?.error;
   }
 
-  /** @throws `agent.vaultSilent` while something hangs there */
+  /** @throws `agent.vaultSilent` while a call to the location hangs */
   refuseHanging(place: string): void {
     const error = this.problemAt(place);
     if (error !== undefined) throw agentErrors.vaultSilent(error);
@@ -110,7 +110,7 @@ export class Listings {
     }
   }
 
-  /** Leaves something behind that hangs, until it comes to its end. */
+  /** Marks the location as unresponsive until the hanging call returns. */
   private leave(place: string, error: Failure, working: Promise<unknown>): void {
     const hanging = this.hanging.get(place) ?? { error, calls: 0 };
     this.hanging.set(place, hanging);

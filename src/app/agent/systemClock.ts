@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { AgentClock } from '../../core/agent/ports';
 
-/** The longest wait (ms), and the longest piece of it: timers stand still while a machine sleeps. */
+/** The limits for a whole sleep and for one timer. Timers stop while a machine is suspended. */
 const LONGEST_MS = 60_000;
 const PIECE_MS = 10_000;
 
-/** The machine's clock. What it shows may jump; how long is waited may not. */
+/** The machine's clock. The time may jump, but the limit of a sleep does not depend on it. */
 export const systemClock: AgentClock = {
   now: () => new Date(),
   async sleepUntil(time, signal) {

@@ -7,7 +7,7 @@ import { VERSION } from '../../core/version';
 import { messageText } from '../../text/escape';
 import { HttpClient, HttpStatusError } from '../../systems/shared/http';
 
-/** What a webhook gets. Part of the documented interface (docs/agent.md). */
+/** Returns the body of a webhook request. It is a documented interface (docs/agent.md). */
 export function webhookBody(event: AgentEvent): string {
   const { kind, cluster, at, text, schedule, backupId, error } = event;
   return JSON.stringify({
@@ -27,15 +27,15 @@ export function webhookBody(event: AgentEvent): string {
   });
 }
 
-/** What to do about a failure of TLS; there is no `caFile` for a webhook. */
+/** A webhook has no `caFile`, so a TLS failure needs its own advice. */
 const TRUST =
   'Use a certificate that this machine trusts. To add a CA, set NODE_EXTRA_CA_CERTS=FILE in the environment.';
 
 /**
- * Tells an address what happened, once. Any status of 2xx is good; redirects are not followed. Messages name the origin
- * of the address and no more: the rest may be a secret.
+ * Posts an event to a webhook, once. Any 2xx status is a success, and redirects are not followed. Messages show only
+ * the origin of the address, because the rest may be a secret.
  *
- * @param timeout milliseconds for all of it
+ * @param timeoutMs for the whole request
  * @throws `agent.webhookFailed`, `agent.hookTimeout`, `core.cancelled`
  */
 export async function callWebhook(
@@ -80,7 +80,7 @@ export async function callWebhook(
 function parsed(address: string): URL {
   const url = URL.canParse(address) ? new URL(address) : undefined;
   if (url !== undefined && /^https?:$/.test(url.protocol)) return url;
-  // The cause would show it.
+  // No cause is attached, because it would reveal the address.
   throw agentErrors.webhookFailed({
     message: 'The address of a webhook does not start with https:// or http://.',
     next: 'Correct the secret that contains the address.',
@@ -93,7 +93,7 @@ function credentials({ username, password }: URL): Record<string, string> {
   return { authorization: `Basic ${Buffer.from(pair).toString('base64')}` };
 }
 
-/** A `%` that begins no escape stands for itself. */
+/** Returns the text unchanged if it has a `%` that starts no escape. */
 function decoded(text: string): string {
   try {
     return decodeURIComponent(text);
@@ -104,7 +104,7 @@ function decoded(text: string): string {
 
 function failed(where: string, error: unknown) {
   if (error instanceof HttpStatusError) {
-    // What it answers may repeat what it was asked.
+    // The response body is left out, because it may repeat the request.
     return agentErrors.webhookFailed({
       message: `${where} responded with status ${error.status}.`,
     });
@@ -120,23 +120,22 @@ function failed(where: string, error: unknown) {
 
 interface Queue {
   last: Promise<void>;
-  /** Those that go on or wait. */
+  /** The number of running and waiting notifications. */
   length: number;
 }
 
-/** Notices that may wait for one target. */
+/** The maximum number of notifications that wait for one target. */
 const LONGEST = 100;
 
-/** One thing after the other for each target, so that they arrive in order, and nobody waits for another's target. */
+/** One queue for each target, so that notifications arrive in order and a slow target delays no other. */
 export class NoticeQueues {
   private readonly queues = new Map<string, Queue>();
 
   constructor(private readonly longest = LONGEST) {}
 
   /**
-   * @param target what is told
-   * @param work may not throw
-   * @returns resolves when it is done; undefined where so many wait already that this one is left out
+   * @param work must not throw
+   * @returns resolves when the work is done; undefined if the queue is full and the work is dropped
    */
   add(target: string, work: () => Promise<void>): Promise<void> | undefined {
     const queue = this.queues.get(target) ?? { last: Promise.resolve(), length: 0 };

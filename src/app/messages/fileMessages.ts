@@ -2,13 +2,13 @@ import type { FilesLeft } from '../../core/contents/searchFiles';
 import type { ErrorInfo } from '../../core/errors';
 import type { ContentsEntry, ContentsSort, InspectedFile, ProgressUpdate } from '../../core/ports';
 
-/** An error as it is shown: what is only for the log stays there. */
+/** An error for display, without the details that are only for the log. */
 export type ShownError = Omit<ErrorInfo, 'detail'>;
 
-/** Where the reading of a file stands. */
+/** The state of reading a file. */
 export type FileState =
   | { kind: 'reading'; progress?: ProgressUpdate }
-  /** `wrong`: what was tried did not open it. */
+  /** `wrong`: the last attempt did not decrypt the file. */
   | { kind: 'locked'; by: 'passphrase' | 'openpgp'; wrong: boolean }
   | { kind: 'cancelled' }
   | { kind: 'failed'; error: ShownError }
@@ -24,37 +24,37 @@ export interface FilePage {
   busy?: boolean;
 }
 
-/** Which rows of the contents. */
+/** Selects rows of the contents. */
 export interface RowsQuery {
   /** Ends with `/`; `''` is the top. */
   folder: string;
-  /** Looks for this in paths and values below the folder; `''` lists it. */
+  /** The text to search for in paths and values below the folder. `''` lists the folder. */
   text: string;
-  /** How a folder is sorted; what was found stands in the order in which it was found. */
+  /** How a folder is sorted. Search results stay in the order in which they were found. */
   sort: ContentsSort;
-  /** `ContentsRows.next` of the page before. */
+  /** `ContentsRows.next` of the previous page. */
   from?: string;
-  /** Looks into files, which takes reading the backup once more; else in all that is known without that. */
+  /** Searches inside files, which reads the backup again. Otherwise only what was already read is searched. */
   files?: true;
 }
 
 export interface ContentsRow extends ContentsEntry {
-  /** What it was found by. */
+  /** Which part matched the search. */
   by?: 'path' | 'value';
 }
 
 export interface ContentsRows {
   entries: ContentsRow[];
   next?: string;
-  /** Bytes of files that were not looked into yet; on the last page before that. */
+  /** The bytes of files that have not been searched yet. Set on the last page before the file search. */
   files?: number;
-  /** Files of this page that are not looked into. */
+  /** The files of this page that are not searched. */
   left?: FilesLeft;
 }
 
 /** From the page to the editor. */
 export type FileRequest =
-  /** `ready`: the page's script listens now; also after the page was hidden and comes back. */
+  /** `ready`: the page's script is listening. Also sent when a hidden page is shown again. */
   | { type: 'ready' | 'read' | 'cancel' | 'unlock' | 'showLog' | 'verify' | 'restore' | 'copyJson' }
   /** `on` is the ID of a definition for the first three, and a path in the contents for the others. */
   | {

@@ -1,53 +1,55 @@
 import type { ItemSelector, RestoreChoices, ChangeResult } from '../../core/model';
 import type { AnyPlan } from '../../core/plan';
 
-/** What has come of a plan since it was shown. */
+/** What happened to a plan after it was shown. */
 export interface PlanOutcome {
-  /** `asked`: the editor asks for confirmation. */
+  /** `asked`: the editor is asking for confirmation. */
   kind: 'asked' | 'running' | 'done' | 'failed' | 'cancelled';
-  /** One or two sentences: how it went, what to do next. */
+  /** One or two sentences: the result, and what to do next. */
   message?: string;
-  /** What became of each change, where the restore is one object by object. */
+  /** The result of each change, for an object-by-object restore. */
   changes?: ChangeResult[] | undefined;
 }
 
-/** What is planned anew when it changes. */
+/** The inputs of a plan. Changing one makes a new plan. */
 export interface PlanWish {
   choices: RestoreChoices;
-  /** A backup of the present state is wanted first; chosen on the page where the platform makes it. */
+  /** Make a safety backup first. It is chosen on the page if the platform makes it. */
   safetyBackup: boolean;
 }
 
 /** A plan as the page shows it. */
 export interface ShownPlan extends PlanWish {
   plan: AnyPlan;
-  /** Title of the cluster's system. */
+  /** The title of the cluster type. */
   system: string;
-  /** What a restore on the platform's side replaces and what it does not touch. */
+  /** What a restore on the platform replaces, and what it leaves unchanged. */
   covers?: string | undefined;
   /** As `Capabilities.answers`. */
   answers?: Readonly<Record<string, string>> | undefined;
-  /** Only told; there is nothing to start. */
+  /** The plan is only shown and can't be started. */
   dryRun: boolean;
-  /** Another series is another plan from the start: what the page kept of the former is void. */
+  /** A new number means an entirely new plan: the page discards its state. */
   series: number;
-  /** Goes up with each choice; the page and the editor both count on. */
+  /** Incremented with each choice, by both the page and the editor. */
   edit: number;
-  /** `busy`: these choices are being planned, and `plan` is still of former ones. `failed`: they could not be. */
+  /**
+   * `busy`: these choices are being planned, and `plan` is still for the previous ones. `failed`: planning them failed.
+   */
   state: 'planned' | 'busy' | 'failed';
   error?: { message: string; next: string; code: string } | undefined;
-  /** Absent while the person has not decided. */
+  /** Absent until the user decides. */
   outcome?: PlanOutcome | undefined;
 }
 
 /** From the page to the editor. */
 export type PlanRequest =
   | { type: 'ready' }
-  /** `edit`: what the page shows. The editor refuses when it is not what it has planned. */
+  /** `edit`: the version that the page shows. The editor refuses if it has planned another one. */
   | { type: 'restore'; edit: number }
-  /** `safetyBackup`: as before when left out. */
+  /** `safetyBackup`: unchanged if absent. */
   | { type: 'choose'; edit: number; choices: RestoreChoices; safetyBackup?: boolean }
-  /** The editor asks for what the backup can't hold. It never comes to the page. */
+  /** The editor prompts for a value that the backup can't contain. The value never reaches the page. */
   | { type: 'give'; id: string; from: 'file' | 'text' }
   | { type: 'forget'; id: string }
   | { type: 'replan' }

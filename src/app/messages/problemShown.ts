@@ -1,10 +1,10 @@
-/** What came to nothing, as a page tells it. */
+/** A failure or cancellation, as a page shows it. */
 export interface ProblemShown {
   /** What failed, where and why. */
   message: string;
   /** What to do now. */
   next: string;
   code: string;
-  /** `cancelled` by the person: nothing failed. */
+  /** The user cancelled, and nothing failed. */
   cancelled: boolean;
 }

@@ -1,64 +1,64 @@
 import type { ErrorInfo } from '../../core/errors';
 import type { ProgressUpdate, SnapshotReport } from '../../core/ports';
 
-/** From the caller to the process of the operations. */
+/** From the caller to the operations process. */
 export type WorkerRequest =
-  /** The first. */
+  /** Always the first message. */
   | { type: 'start'; options: OperationsOptions }
   | {
       type: 'call';
       id: number;
       method: string;
       params: unknown;
-      /** Names of parameters that are functions: they stay with the caller, who is asked to call them. */
+      /** The names of parameters that are functions. They stay in the caller's process, which is asked to call them. */
       asks: string[];
     }
   | { type: 'cancel'; id: number }
-  /** What was asked for is done, or failed. */
+  /** A requested callback has finished or failed. */
   | { type: 'answer'; ask: number; error?: ErrorInfo };
 
-/** Back from it. */
+/** From the operations process to the caller. */
 export type WorkerReply =
   | { type: 'progress'; id: number; update: ProgressUpdate }
   | { type: 'log'; level: 'debug' | 'info' | 'warn' | 'error'; message: string }
-  /** The caller is to call one of its functions, for the call of this id. */
+  /** Asks the caller to run one of the callbacks of the call with this ID. */
   | { type: 'ask'; id: number; ask: number; name: string; given: unknown[] }
   | { type: 'result'; id: number; value: unknown }
   | { type: 'error'; id: number; error: ErrorInfo };
 
-/** To the thread that checks. */
+/** To the checker thread. */
 export type CheckerRequest =
   { type: 'push'; chunk: Uint8Array } | { type: 'finish' } | { type: 'partial' };
 
-/** Back from it. */
+/** From the checker thread. */
 export type CheckerReply =
-  /** `chunk` comes back where its memory may be used again. */
+  /** `chunk` is returned if its memory can be reused. */
   | { type: 'taken'; bytes: number; chunk?: Uint8Array }
   | { type: 'report'; report: SnapshotReport }
   /** What could be read so far. */
   | { type: 'partial'; partial: SnapshotReport }
-  /** Nothing more is taken after this. */
+  /** No more chunks are accepted after this. */
   | { type: 'failed'; error: ErrorInfo; partial: SnapshotReport };
 
-/** What a checker's thread is started with. */
+/** The start data of a checker thread. */
 export interface CheckerData {
-  /** Id of the format. */
+  /** The ID of the format. */
   format: string;
-  /** The bytes decide, and the format is only assumed. */
+  /** The format is detected from the bytes, and `format` is only the fallback. */
   byBytes: boolean;
 }
 
-/** What the operations need to know of the place they run in. Plain data: it crosses processes. */
+/** The environment that operations run in. It is plain data, because it is sent between processes. */
 export interface OperationsOptions {
-  /** Folder of the activity journal. */
+  /** The folder of the activity log. */
   activities: string;
-  /** Who runs them, for the journal. */
+  /** Who runs the operations, for the activity log. */
   by: string;
-  /** Folder whose configuration they go by, for the journal. */
+  /** The folder whose configuration is used, for the activity log. */
   from?: string | undefined;
   env: Readonly<Record<string, string | undefined>>;
-  /** Folder of what adapters keep so that it outlives a crash. */
+  /** The folder for state that must survive a crash. */
   state: string;
-  /** Folder of the worker files, where a backup is checked in a thread of its own. */
+  /** The folder of the worker files. If set, backups are verified in a separate thread. */
   workers?: string | undefined;
 }

@@ -13,19 +13,19 @@ import { startActivityWriter } from './activityWriter';
 
 const KEPT = 500;
 
-/** Bytes of a file that are read for a list: how it began, how far it is and how it ended. */
+/** How much of a file is read for a list: enough for its start, progress and end. */
 const TO_LIST = 256 * 1024;
-/** Bytes of a log that a person reads. */
+/** How much of a log is shown. */
 const TO_SHOW = 16 * 1024 * 1024;
-/** How long (ms) reading may take: a list reads some hundred files. */
+/** The timeout for reading. A list reads several hundred files. */
 const LONGEST = 60_000;
 
 /**
- * The journal of activities: one file of JSON lines each, in a folder that every window and the command line
- * share. A running activity touches its file; one that has stopped touching it was interrupted.
+ * Opens the activity log: one JSON Lines file for each activity, in a folder that all windows and the command line
+ * share. A running activity touches its file regularly, so an unfinished one with a stale file was interrupted.
  *
  * @param options.folder absolute; created when needed
- * @param options.from gives the `from` of what is begun here
+ * @param options.from returns the `from` field of activities that start here
  */
 export function openActivityFolder(options: {
   folder: string;
@@ -147,17 +147,17 @@ function watchFolder(folder: string, listener: () => void): { dispose(): void } 
   };
 }
 
-/** Enough for the line with which an activity begins. */
+/** Enough for the first line of an activity. */
 const HEAD_BYTES = 4096;
 
 /**
- * Deletes the oldest activities of a journal. The newest are kept whoever began them; beyond those, as many again that a
- * person had done: an agent that makes a backup each minute must not push out what somebody restored last week.
+ * Returns a function that deletes the oldest activities. It keeps the newest ones, and the same number of older manual
+ * ones: an agent that backs up every minute must not push out last week's restore.
  *
- * @param kept how many, of each
+ * @param kept how many of each group to keep
  */
 export function activityPruning(folder: string, kept: number) {
-  /** What is known to have been done by a person: asked of each file once. */
+  /** Files known to be manual activities, so that each is read only once. */
   const byPerson = new Set<string>();
 
   async function isByPerson(name: string): Promise<boolean> {
@@ -167,7 +167,7 @@ export function activityPruning(folder: string, kept: number) {
     return true;
   }
 
-  /** @param newestFirst names of files */
+  /** @param newestFirst file names */
   return async (newestFirst: readonly string[]): Promise<void> => {
     let room = kept;
     for (const name of newestFirst.slice(kept)) {
@@ -181,7 +181,7 @@ export function activityPruning(folder: string, kept: number) {
   };
 }
 
-/** Whether a policy had it done. What can't be read tells nothing and is taken for a person's. */
+/** Whether a policy started the activity. An unreadable file counts as manual. */
 async function isScheduled(path: string): Promise<boolean> {
   try {
     const file = await open(path, 'r');
@@ -197,19 +197,19 @@ async function isScheduled(path: string): Promise<boolean> {
   }
 }
 
-/** A text file of lines; of a long one only its beginning and its end. */
+/** The text of a file, or only the beginning and the end of a long one. */
 export interface Ends {
   beginning: string;
-  /** Empty where `beginning` is all of it. */
+  /** Empty if `beginning` is the whole file. */
   end: string;
   /** Bytes between the two. */
   leftOut: number;
 }
 
-/** Enough for the line with which an activity begins. */
+/** Enough for the first line of an activity. */
 const BEGINNING = 64 * 1024;
 
-/** Reads a file in constant memory, however long it is. @param most bytes; more than 64 kB */
+/** Reads a file of any length in constant memory. @param maxBytes more than 64 kB */
 async function readEnds(path: string, most: number): Promise<Ends> {
   const file = await open(path, 'r');
   try {

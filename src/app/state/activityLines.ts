@@ -59,7 +59,7 @@ const anyLine = z.discriminatedUnion('event', [startLine, progressLine, logLine,
 /** One line of an activity's file. */
 export type ActivityLine = z.infer<typeof anyLine>;
 
-/** The lines of an activity's file; those that can't be read are left out. */
+/** Parses an activity's file, and skips invalid lines. */
 export function parseLines(text: string): ActivityLine[] {
   const lines: ActivityLine[] = [];
   for (const raw of text.split('\n')) {
@@ -68,16 +68,16 @@ export function parseLines(text: string): ActivityLine[] {
       const parsed = anyLine.safeParse(JSON.parse(raw));
       if (parsed.success) lines.push(parsed.data);
     } catch {
-      // A line cut by a crash: what stands before it still counts.
+      // A crash truncated this line. The lines before it are still valid.
     }
   }
   return lines;
 }
 
 /**
- * The activity that its lines tell of; undefined where they lack its start.
+ * Builds an activity from its lines. Returns undefined if the start line is missing.
  *
- * @param isAlive who runs it has shown lately that it goes on
+ * @param isAlive its process has touched the file recently
  */
 export function toActivity(
   id: string,
@@ -111,7 +111,7 @@ function toUpdate(line: z.infer<typeof progressLine>): ProgressUpdate {
   return { phase: line.phase, ...defined({ done: line.done, total: line.total, unit: line.unit }) };
 }
 
-/** The line for a person; empty where it says nothing to one. */
+/** Formats a line for display. Progress lines give an empty string. */
 export function describeLine(line: ActivityLine): string {
   switch (line.event) {
     case 'start':
@@ -125,9 +125,9 @@ export function describeLine(line: ActivityLine): string {
   }
 }
 
-/** This user's own records. What is done goes on without them: it is a warning. */
+/** Errors of the activity log. They are only warnings: the work continues without the log. */
 export const journalErrors = errorTable('journal', {
-  /** What is done can't be written down, as this user has no folder to write to. The work goes on; it is a warning. */
+  /** The user has no writable folder for the activity log. */
   notWritable: {
     category: 'failed',
     next: 'Set CLUSTER_BACKUP_HOME to a folder that this user may write to.',

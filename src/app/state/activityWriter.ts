@@ -10,13 +10,13 @@ import type { ActivityLine } from './activityLines';
 import { messageText } from '../../text/escape';
 import { FileLimitError, whileResponding } from '../../vault/smallFile';
 
-/** Of one activity: a little less than is shown of a log, so that its result fits, too. */
+/** The limit for one activity. It is a little less than is shown of a log, so that the result fits too. */
 const MOST_BYTES = 15 * 1024 ** 2;
 
 /**
- * Starts the file of an activity, and touches it until the activity has ended.
+ * Creates the file of an activity, and touches it regularly until the activity ends.
  *
- * @param folder absolute; there already
+ * @param folder absolute; must exist
  */
 export async function startActivityWriter(
   folder: string,

@@ -7,13 +7,13 @@ import { readText } from '../../vault/smallFile';
 import type { KnownVaults } from '../../vault/mark';
 
 const schema = z.object({ version: z.literal(1), folder: z.string(), vaults: z.array(z.string()) });
-/** Disks that take turns at one place are all known; more than these are not kept apart. */
+/** Several disks may be mounted at the same folder in turn. This many are remembered. */
 const KEPT = 50;
 
 /**
- * Which vaults this user has had backups in: a small file for each folder.
+ * Records the vaults in which this user has had backups, in one small file for each folder.
  *
- * @param state absolute folder of this user's state; made when needed
+ * @param state the absolute folder of this user's state; created when needed
  */
 export function openKnownVaults(state: string): KnownVaults {
   const fileOf = (folder: string): string => {
@@ -25,7 +25,7 @@ export function openKnownVaults(state: string): KnownVaults {
       const known = schema.parse(JSON.parse(await readText(fileOf(folder))));
       return known.folder === folder ? known.vaults : [];
     } catch {
-      // None, or one that says nothing: nothing is known.
+      // The file is missing or invalid.
       return [];
     }
   };
@@ -38,7 +38,7 @@ export function openKnownVaults(state: string): KnownVaults {
         await mkdir(join(state, 'vaults'), { recursive: true, mode: 0o700 });
         await writeFileAtomic(fileOf(folder), text, { mode: 0o600 });
       } catch {
-        // A user without a place of its own: it is never asked.
+        // A user without a writable state folder is never asked to confirm a vault.
       }
     },
   };

@@ -1,6 +1,6 @@
 import type { ActivityStore } from '../../core/operations/activity';
 
-/** The journal of a folder, its code loaded when it is first asked for. */
+/** Returns the activity log of a folder. Its code is loaded on first use. */
 export function lateActivities(folder: string, from?: () => string | undefined): ActivityStore {
   const clock = { now: () => new Date() };
   let opened: Promise<ActivityStore> | undefined;

@@ -14,7 +14,9 @@ const schema = z.object({
     z.object({
       printed: z.string(),
       sum: z.string(),
-      /** Sums of the environment that printed it, and of what it says in any environment. */
+      /**
+       * Checksums of the environment that printed the sheet, and of the content that is the same in every environment.
+       */
       environment: z.string().optional(),
       common: z.string().optional(),
     }),
@@ -35,12 +37,15 @@ async function read(file: string): Promise<Printed['clusters']> {
   try {
     return schema.parse(JSON.parse(await readText(file))).clusters;
   } catch {
-    // None was printed, as far as is known.
+    // No sheet is known to have been printed.
     return {};
   }
 }
 
-/** Remembers what recovery sheets say, so that an outdated page is noticed before it is needed. @param state absolute folder */
+/**
+ * Records checksums of printed recovery sheets, so that an outdated one is noticed before it is needed. @param state
+ * absolute folder
+ */
 export async function rememberSheet(
   state: string,
   clusters: readonly SheetCluster[],
@@ -56,11 +61,11 @@ export async function rememberSheet(
       mode: 0o600,
     });
   } catch {
-    // The page is there; only the reminder is lost.
+    // The sheet was printed. Only the reminder is lost.
   }
 }
 
-/** When the last sheet with a cluster was printed, and whether a new one would say the same. */
+/** Returns when a cluster's sheet was last printed, and whether a new one would be the same. */
 export async function printedSheet(
   state: string,
   cluster: SheetCluster,
@@ -68,7 +73,7 @@ export async function printedSheet(
   const known = (await read(join(state, 'sheets.json')))[keyOf(cluster)];
   if (known === undefined) return undefined;
   const { sum, environment, common } = sumsOf(cluster);
-  // In another environment, other addresses and remotes don't mean that those on the page have changed.
+  // In another environment, different addresses and remotes don't mean that the printed ones have changed.
   const isCurrent =
     known.sum === sum || (known.environment !== environment && known.common === common);
   return { printed: known.printed, isCurrent };

@@ -19,22 +19,21 @@ const CIPHER_BLOCK = 16;
 const PAGE = 64 * 1024;
 /** Pages kept in memory: 8 MB. */
 const PAGES = 128;
-/** A snapshot that is larger could not be restored either. */
+/** A larger snapshot could not be restored either. */
 const MOST_BYTES = 32 * 1024 ** 3;
 
-/** Encrypted bytes that may wait for the disk. */
+/** The limit for encrypted bytes that are queued for the disk. */
 const MOST_WAITING = 4 << 20;
 
-/** Pieces that are written with one call. */
 const MOST_AT_ONCE = 32;
 
 const writeTogether = promisify(writev);
 
 /**
- * Opens a file for plain bytes, encrypted under a key that is only in memory, which can be read from any place. Its name
- * goes at once, on Windows when it is closed: the system takes it away with the process, however that ends.
+ * Opens a temporary file with random access, encrypted with a key that exists only in memory. It is unlinked at once
+ * (on Windows, when it is closed), so the operating system deletes it however the process ends.
  *
- * @param folder what a crash left there is cleared
+ * @param folder files that a crash left in it are deleted
  * @throws `contents.noScratch`
  */
 export function openScratch(folder: string): Scratch {
@@ -46,15 +45,15 @@ class EncryptedFile implements Scratch {
   readonly #key = randomBytes(32);
   readonly #start = randomBytes(CIPHER_BLOCK).fill(0, 8);
   readonly #cipher = createCipheriv(CIPHER, this.#key, this.#start);
-  /** Plain pages that were read, by their number. */
+  /** A cache of decrypted pages, by page number. */
   readonly #pages = new Map<number, Buffer>();
   readonly #encryptedPage = Buffer.allocUnsafe(PAGE);
   #size = 0;
-  /** How much of it lies on the disk; the rest waits. */
+  /** The bytes that are on the disk. The rest is queued. */
   #written = 0;
   readonly #waiting: Buffer[] = [];
   #writing: Promise<void> | undefined;
-  /** The part of it that is under way. */
+  /** The write in progress. */
   #batch: Promise<unknown> | undefined;
   #failure: Error | undefined;
 
@@ -98,7 +97,7 @@ class EncryptedFile implements Scratch {
     else void this.#writing.then(close);
   }
 
-  /** In small pieces: memory for large ones comes fresh from the system, which costs more than the cipher. */
+  /** Encrypts in small chunks, because allocating large buffers costs more than the cipher. */
   #encrypt(bytes: Buffer): Buffer[] {
     if (this.#size + bytes.length > MOST_BYTES) {
       throw contentsErrors.noScratch({
@@ -202,7 +201,7 @@ function notStored(folder: string, cause: unknown) {
   });
 }
 
-/** Opens such files on demand, and closes them together. */
+/** Opens temporary files on demand, and closes them together. */
 export function scratchFiles(folder: string) {
   const opened: Scratch[] = [];
   return {

@@ -4,7 +4,7 @@ import type { CheckerData, CheckerReply, CheckerRequest } from '../messages/work
 import { formatById } from '../../systems/formats';
 import { formatByBytes } from '../../systems/byBytes';
 
-// Checks one snapshot while another thread hashes, encrypts and writes the same bytes.
+// Verifies one backup while another thread hashes, encrypts and writes the same bytes.
 
 const port = parentPort;
 if (port === null) throw new Error('This file runs as a worker thread.');
@@ -14,7 +14,7 @@ const opened = formatById(id).then((named) => {
   const format = byBytes ? formatByBytes(named) : named;
   return { checker: format.checker(), borrows: format.borrows === true };
 });
-// One message after the other, also where a push has to wait.
+// Messages are handled in order, even if a push has to wait.
 let queue: Promise<unknown> = opened;
 let failed = false;
 

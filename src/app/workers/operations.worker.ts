@@ -4,19 +4,19 @@ import { createOperations } from '../operations';
 import type { Operations } from '../operations';
 import type { WorkerReply, WorkerRequest } from '../messages/workerMessages';
 
-// Runs the heavy work in a process of its own, for the caller who started it: the whole table of operations.
+// Runs the table of operations in a separate process, for the caller that started it.
 
-/** Progress is told a few times a second; more would only cost. */
+/** Progress is sent a few times a second. More often would only cost time. */
 const PROGRESS_MS = 100;
 
 type Call = Extract<WorkerRequest, { type: 'call' }>;
 
-// Only this process was meant, none that it starts.
+// The variable is meant for this process only, not for its children.
 delete process.env['ELECTRON_RUN_AS_NODE'];
 const send = (reply: WorkerReply): void => void process.send?.(reply);
 let operations: Operations | undefined;
 const running = new Map<number, AbortController>();
-/** What the caller was asked to do and has not answered yet. Who cancels ends that as well, and answers. */
+/** Callbacks that the caller has not finished yet. A caller that cancels also ends them, and answers. */
 const asked = new Map<number, { resolve: () => void; reject: (error: unknown) => void }>();
 let asks = 0;
 
@@ -59,7 +59,7 @@ async function run({ id, method, params, asks: names }: Call): Promise<void> {
     if (operation === undefined) throw new Error(`No operation "${method}".`);
     const functions = names.map(
       (name) =>
-        // The caller has a signal of its own.
+        // The caller passes its own signal.
         [
           name,
           (...given: unknown[]) =>

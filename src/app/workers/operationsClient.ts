@@ -7,15 +7,15 @@ import type { Log, Progress } from '../../core/ports';
 import type { Operations, OperationsOptions } from '../operations';
 import type { WorkerReply, WorkerRequest } from '../messages/workerMessages';
 
-/** How long a cancelled operation gets to clean up before its process is ended. */
+/** How long a cancelled operation may clean up before its process is killed. */
 const CANCEL_GRACE_MS = 10_000;
-/** A shared process without work ends, so an idle editor holds no memory for it. */
+/** An idle shared process ends after this time, to free its memory. */
 const IDLE_MS = 60_000;
 
 export interface CallOptions {
   signal?: AbortSignal | undefined;
   progress?: Progress | undefined;
-  /** A process of its own, ended with the call: for long work that must be cancellable at any cost. */
+  /** Runs the call in a dedicated process that ends with it: for long work that must always be cancellable. */
   own?: boolean;
 }
 
@@ -30,22 +30,16 @@ interface PendingCall {
 }
 
 /**
- * A parameter that is a function: called in the caller's own process when the operation gets there, with what it was given
- * and a signal.
+ * A function parameter. It runs in the caller's process when the operation calls it, with the arguments and a signal.
  */
 type Callback = (...given: unknown[]) => Promise<void>;
 
-/**
- * Calls the operations in processes of their own. Threads of the editor would have their garbage collected with its own,
- * and it would stand still for that.
- */
+/** Calls operations in child processes. Worker threads would share garbage collection with the editor, and pause it. */
 export class OperationsClient {
   #shared: OperationsProcess | undefined;
   readonly #own = new Set<OperationsProcess>();
 
-  /**
-   * @param workerFolder folder that holds `operations.worker.js`
-   */
+  /** @param workerFolder the folder that contains `operations.worker.js` */
   constructor(
     private readonly workerFolder: string,
     private readonly options: OperationsOptions,
@@ -53,8 +47,8 @@ export class OperationsClient {
   ) {}
 
   /**
-   * Runs one operation. A parameter that is a function is called here, and ended together with the call: that one comes to
-   * its end only after it. Rejects with a `ClusterBackupError`.
+   * Runs one operation. Function parameters run in this process and are aborted with the call, which settles only after
+   * they do. Rejects with a `ClusterBackupError`.
    */
   async call<M extends keyof Operations>(
     method: M,
@@ -75,7 +69,7 @@ export class OperationsClient {
     }
   }
 
-  /** Ends every process; running operations are cut off and cleaned up by the next start. */
+  /** Kills all processes. The next start cleans up after interrupted operations. */
   async dispose(): Promise<void> {
     await Promise.all([this.#shared?.end(), ...[...this.#own].map((own) => own.end())]);
   }
@@ -101,7 +95,8 @@ class OperationsProcess {
     private readonly idleMs: number | undefined,
   ) {
     this.#process = spawn(process.execPath, [file], {
-      // A desktop editor's program is Node only when asked to be: VS Code starts its TypeScript server like this.
+      // The desktop editor's executable acts as Node only with this variable. VS Code starts its TypeScript server the
+      // same way.
       env: { ...process.env, ELECTRON_RUN_AS_NODE: '1' },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       serialization: 'advanced',
@@ -130,7 +125,7 @@ class OperationsProcess {
     let grace: NodeJS.Timeout | undefined;
     const cancel = () => {
       this.#post({ type: 'cancel', id });
-      // Work that does not stop when asked is stopped with its process; a shared process serves others too.
+      // Work that ignores the cancellation is killed with its process, unless other calls share that process.
       grace = setTimeout(() => {
         this.#pending.get(id)?.reject(coreErrors.cancelled({ message: 'Cancelled.' }));
         if (options.own) void this.end();
@@ -181,7 +176,7 @@ class OperationsProcess {
     await this.#exit;
   }
 
-  /** Whether the caller's process stays for this one. */
+  /** Sets whether this process keeps the caller's process alive. */
   #hold(stays: boolean): void {
     const { channel, stderr } = this.#process;
     for (const each of [this.#process, channel, stderr as Socket | null]) {
@@ -191,7 +186,7 @@ class OperationsProcess {
   }
 
   #post(message: WorkerRequest): void {
-    // Whether it is still there, its end tells.
+    // Send errors are ignored: the exit handler reports a dead process.
     this.#process.send(message, () => undefined);
   }
 
@@ -229,7 +224,7 @@ class OperationsProcess {
   }
 }
 
-/** What can cross to a process, and the functions that can't. */
+/** Separates the data that can be sent to a process from the functions that can't. */
 function apart(params: unknown): { plain: unknown; callbacks: Map<string, Callback> } {
   const isFunction = ([, value]: [string, unknown]) => typeof value === 'function';
   const all = Object.entries(Object(params) as Record<string, unknown>);

@@ -4,15 +4,15 @@ import { coreErrors, fromErrorInfo } from '../../core/errors';
 import type { SnapshotChecker, SnapshotFormat, SnapshotReport } from '../../core/ports';
 import type { CheckerData, CheckerReply, CheckerRequest } from '../messages/workerMessages';
 
-/** Bytes that go to the thread together: a message costs more than the copy of a small piece. */
+/** Bytes are sent to the thread in batches, because a message costs more than copying a small chunk. */
 const BATCH_BYTES = 1 << 20;
-/** Bytes on their way to the thread before the sender is held back. */
+/** The sender waits while more bytes than this are unacknowledged. */
 const MOST_BYTES_UNDER_WAY = 4 << 20;
 
 /**
- * A format whose checker works in a thread of its own, so that checking and encrypting share the processors.
+ * Returns a format whose checker runs in a separate thread, so that verifying and encrypting use different cores.
  *
- * @param workerFolder folder that holds `checker.worker.js`
+ * @param workerFolder the folder that contains `checker.worker.js`
  */
 export function threadedFormat(format: SnapshotFormat, workerFolder: string): SnapshotFormat {
   const file = join(workerFolder, 'checker.worker.js');
@@ -29,7 +29,7 @@ class ThreadedChecker implements SnapshotChecker {
   #underWay = 0;
   #batch = new Uint8Array(BATCH_BYTES);
   #filled = 0;
-  /** Memory that came back. */
+  /** Buffers that the thread has returned. */
   readonly #spare: Uint8Array<ArrayBuffer>[] = [];
   #report: SnapshotReport | undefined;
   #partial: SnapshotReport | undefined;
@@ -48,7 +48,7 @@ class ThreadedChecker implements SnapshotChecker {
   }
 
   async push(chunk: Uint8Array): Promise<void> {
-    // Copies: a piece from the network may share its memory with others.
+    // The bytes are copied, because a chunk from the network may share its buffer with others.
     for (let at = 0; at < chunk.length;) {
       const part = chunk.subarray(at, at + BATCH_BYTES - this.#filled);
       this.#batch.set(part, this.#filled);
@@ -68,7 +68,7 @@ class ThreadedChecker implements SnapshotChecker {
   }
 
   async partial(): Promise<SnapshotReport> {
-    // Where the bytes broke off before the check did, the thread still knows what came until then.
+    // If the input ended early, the thread can still report what it has read.
     if (this.#report === undefined && this.#failure === undefined) {
       this.#send();
       this.#post({ type: 'partial' }, []);
@@ -95,7 +95,7 @@ class ThreadedChecker implements SnapshotChecker {
     this.#worker.postMessage(request, transfer);
   }
 
-  /** Waits for the thread; throws what it failed with. */
+  /** Waits until the condition is true. Throws if the thread fails. */
   async #until(holds: () => boolean): Promise<void> {
     while (this.#failure === undefined && !holds()) {
       await new Promise<void>((resolve) => this.#waiting.add(resolve));

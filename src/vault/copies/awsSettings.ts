@@ -18,7 +18,7 @@ import { messageOf } from '../../core/errors';
 type Options = Extract<CopyAddress, { kind: 's3' }>['options'];
 type Section = Partial<Record<string, string>>;
 
-/** A thousand profiles have some 200 kB. */
+/** A thousand profiles take about 200 kB. */
 const MOST_FILE_BYTES = 4 << 20;
 
 /** The SDK's warnings are for developers. */
@@ -36,9 +36,9 @@ export interface AwsSettings extends Connection {
 }
 
 /**
- * Where a bucket is and how to log in, as AWS's own tools read it: from the address, the environment and the profile, in this
- * order. The SDK would take the endpoint from AWS_PROFILE only, and ignores AWS_DEFAULT_REGION, `addressing_style`,
- * certificates and proxies.
+ * Reads a bucket's endpoint and credentials as AWS's own tools do: from the address, the environment and the profile,
+ * in this order. The SDK would take the endpoint from AWS_PROFILE only, and ignores AWS_DEFAULT_REGION,
+ * `addressing_style`, certificates and proxies.
  *
  * @throws `copies.badAddress` if a setting can't be used, instead of sending the backup to Amazon
  */
@@ -63,7 +63,7 @@ export async function readAwsSettings(options: Options): Promise<AwsSettings> {
     env['AWS_REGION'] ??
     env['AWS_DEFAULT_REGION'] ??
     profile['region'] ??
-    // Other services than Amazon's mostly have none, and the signature needs a name.
+    // Most services other than Amazon's have no region, but the signature needs one.
     (endpoint === undefined ? undefined : 'us-east-1');
   const style = options['path-style'] ?? profile['s3.addressing_style'] ?? 'auto';
   const isPathStyle = style === 'auto' ? endpoint !== undefined : ['true', 'path'].includes(style);
@@ -80,13 +80,13 @@ export async function readAwsSettings(options: Options): Promise<AwsSettings> {
       ...defined({ region, profile: options.profile }),
       credentials: credentials(options.profile, env),
       forcePathStyle: isPathStyle,
-      // All of them are read above.
+      // The configured endpoints were already read above.
       ignoreConfiguredEndpointUrls: true,
     },
   };
 }
 
-/** The SDK reads its files without a limit for size or time. A file that can't be opened counts as empty there. */
+/** The SDK reads its files without a size or time limit. It treats a file that can't be opened as empty. */
 async function mustBeWithinLimits(variable: string, usual: string): Promise<void> {
   const named = process.env[variable] ?? usual;
   const path = named.startsWith('~/') ? join(getHomeDir(), named.slice(2)) : named;
@@ -100,7 +100,10 @@ async function mustBeWithinLimits(variable: string, usual: string): Promise<void
   });
 }
 
-/** An empty variable, as Compose sets it, is the same as none; a line ending from a secret's file is not part of a key. */
+/**
+ * Treats an empty variable, as Compose sets it, as unset, and removes the line break that a secret's file leaves in a
+ * key.
+ */
 function tidy(env: NodeJS.ProcessEnv): void {
   for (const [name, value = ''] of Object.entries(env)) {
     if (!name.startsWith('AWS_')) continue;
@@ -130,7 +133,7 @@ function configuredEndpoint(
   });
 }
 
-/** As AWS's command line, not as the SDK: keys in the environment count before AWS_PROFILE. */
+/** Keys in the environment take precedence over AWS_PROFILE, as in AWS's command line but unlike in the SDK. */
 function credentials(profile: string | undefined, env: NodeJS.ProcessEnv) {
   const accessKeyId = env['AWS_ACCESS_KEY_ID'];
   const secretAccessKey = env['AWS_SECRET_ACCESS_KEY'];
@@ -139,22 +142,22 @@ function credentials(profile: string | undefined, env: NodeJS.ProcessEnv) {
     return { accessKeyId, secretAccessKey, ...defined({ sessionToken }) };
   }
   const init = { ignoreCache: true, logger: SILENT, ...defined({ profile }) };
-  // Not once for all: each call reads the files again.
+  // A new provider for each call, so that the files are read again.
   return (asked?: Record<string, unknown>) => defaultProvider(init)(asked);
 }
 
 export interface Connection {
-  /** Undefined where Node's own do. */
+  /** Undefined if Node's default agents are enough. */
   agents: { httpAgent?: Agent; httpsAgent?: Agent };
   /** Host and port of the proxy that is used. */
   proxy: string | undefined;
 }
 
 /**
- * How a server is reached: through the proxy that the environment sets, and with certificates of an own CA. AWS's tools follow
- * both settings, the SDK and Node 20 do not.
+ * Creates agents that use the environment's proxy and a custom CA. AWS's tools follow both settings, but the SDK and
+ * Node 20 do not.
  *
- * @param caFile in PEM
+ * @param caFile in PEM format
  * @throws `copies.badAddress`
  */
 async function connectionTo(
@@ -181,12 +184,14 @@ async function connectionTo(
     return { agents: { httpAgent: new HttpProxyAgent(proxy, { keepAlive }) }, proxy: proxy.host };
   }
   const httpsAgent = new HttpsProxyAgent(proxy, { keepAlive });
-  // What its constructor takes is for the connection to the proxy only.
+  // The constructor's options apply only to the connection to the proxy.
   if (context !== undefined) Object.assign(httpsAgent.options, { secureContext: context });
   return { agents: { httpsAgent }, proxy: proxy.host };
 }
 
-/** The certificates of a file, besides those that Node trusts anyway: other locations are reached by the same process. */
+/**
+ * Trusts a file's certificates in addition to Node's defaults, because the same process connects to other locations.
+ */
 async function trust(caFile: string, env: NodeJS.ProcessEnv): Promise<SecureContext> {
   const read = async (file: string) => (await readSmallFile(file)).toString();
   const extra = env['NODE_EXTRA_CA_CERTS'];
@@ -206,10 +211,10 @@ async function trust(caFile: string, env: NodeJS.ProcessEnv): Promise<SecureCont
 }
 
 /**
- * The proxy for an address: HTTPS_PROXY or HTTP_PROXY, unless NO_PROXY covers the host. This machine itself is never asked
- * through a proxy.
+ * Returns the proxy for an address: HTTPS_PROXY or HTTP_PROXY, unless NO_PROXY covers the host. Loopback addresses
+ * never use a proxy.
  *
- * @throws `copies.badAddress` if it is of another kind, e.g. SOCKS
+ * @throws `copies.badAddress` for another type of proxy, such as SOCKS
  */
 export function proxyFor(address: URL, env: NodeJS.ProcessEnv): URL | undefined {
   const name = `${address.protocol.slice(0, -1)}_proxy`;
@@ -227,7 +232,10 @@ export function proxyFor(address: URL, env: NodeJS.ProcessEnv): URL | undefined 
   });
 }
 
-/** @param entry of NO_PROXY: `*`, a domain with all below it, an IP address or a subnet, perhaps with a port */
+/**
+ * @param entry an entry of NO_PROXY: `*`, a domain with its subdomains, an IP address or a subnet, optionally with a
+ *   port
+ */
 function covers(entry: string, host: string, port: string): boolean {
   if (entry === '*') return true;
   const [, network = '', bits] = /^([\da-f.:]+)\/(\d{1,3})$/.exec(entry) ?? [];

@@ -19,23 +19,22 @@ import { MANIFEST } from '../names';
 import { copyErrors } from './errors';
 import { readContents, withLimits } from './limits';
 
-/** Manifests that are fetched at once. */
 const AT_ONCE = 8;
-/** The largest manifest there is, and some room. */
+/** The largest possible manifest, with some margin. */
 const MOST_BYTES = 4 << 20;
-/** Bytes of all manifests of a listing: some 200,000 copies. */
+/** The limit for all manifests of a listing: about 200,000 copies. */
 const MOST_IN_ALL = 256 << 20;
-/** Without a connection, nothing is known of any copy. */
+/** These errors end the whole listing, because no other copy can be read either. */
 const WITHOUT_CONNECTION = ['copies.unreachable', 'core.cancelled'];
 const NEXT =
   'If the backup is still in the vault, delete this manifest: the backup is then copied again.';
 
 /**
- * What lies at a place: each file that has a manifest, apart from those whose manifest can't be read.
+ * Lists the files at a location that have a manifest. Those with an unreadable manifest are returned separately.
  *
- * @param folders only these; all if it is left out
- * @param file only the copy of that file
- * @throws why the location can't be listed: then nothing is known of its copies
+ * @param folders default: all
+ * @param file lists only the copy of this file
+ * @throws if the location can't be listed, so that the state of its copies is unknown
  */
 export async function listCopies(
   store: CopyStore,
@@ -113,7 +112,7 @@ async function manifestOf(
     const { code, next } = read.error;
     throw fromErrorInfo({ ...read.error, next: code === 'vault.damagedManifest' ? NEXT : next });
   }
-  // Somebody who lists the folder of one cluster sees no name of it.
+  // If the address is one cluster's folder, the file names don't contain the cluster's name.
   const { cluster } = read.raw;
   return name.includes('/') || typeof cluster !== 'string'
     ? read.manifest
@@ -135,7 +134,7 @@ function cut(manifest: Manifest, bytes: number): Manifest {
   return { ...manifest, verification: { ...found, result: 'damaged' } };
 }
 
-/** Copies as a vault that one can read from, so that all that reads a backup reads copies as well. */
+/** Presents a location of copies as a read-only vault, so that all code that reads backups can read copies. */
 export function copyVault(store: CopyStore, address: string, log: Log): Vault {
   const { signal } = new AbortController();
   const limited = withLimits(store, placeText(address));

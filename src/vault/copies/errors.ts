@@ -1,18 +1,18 @@
 import { errorTable } from '../../core/errors';
 
-/** What can go wrong where copies of backups lie. */
+/** Errors of the locations that store copies. */
 export const copyErrors = errorTable('copies', {
-  /** What stands under `copies`, or was typed, names no place that there is. */
+  /** An address in `copies`, or one that was typed, is not a valid location. */
   badAddress: {
     category: 'usage',
     next: 'Write s3://BUCKET/PREFIX, rclone:REMOTE:PATH or the path of a folder.',
   },
-  /** The place does not answer. */
+  /** The location does not respond. */
   unreachable: {
     category: 'failed',
     next: 'Check the address and the network. The backup is safe in the vault. The next run of the agent or of "cluster-backup copy" copies it.',
   },
-  /** The place refuses the credentials, or what is asked with them. */
+  /** The location rejects the credentials, or they lack a permission. */
   denied: {
     category: 'failed',
     next: 'Check the credentials (AWS_ACCESS_KEY_ID, a profile, the rclone remote) and their permissions: list, read, write and delete.',
@@ -27,22 +27,22 @@ export const copyErrors = errorTable('copies', {
     category: 'failed',
     next: 'Nothing was copied or deleted. If this happens again, update the storage service or ask its provider.',
   },
-  /** A copy was read back, and is not what was copied. */
+  /** A copy was read back and differs from the backup. */
   mismatch: {
     category: 'failed',
     next: 'Check the storage and the network. The backup is safe in the vault. The next run of the agent or of "cluster-backup copy" copies it.',
   },
-  /** There is no room, or a quota is used up. */
+  /** The storage is full, or a quota is used up. */
   full: {
     category: 'failed',
     next: 'Free up space at this location, or keep fewer copies ("keep"). The backup is safe in the vault. The next run of the agent or of "cluster-backup copy" copies it.',
   },
-  /** A copy that was there has gone. */
+  /** A copy no longer exists. */
   notThere: {
     category: 'usage',
     next: 'To see the copies, run "cluster-backup list --at ADDRESS".',
   },
-  /** An address of rclone was named, and its program is not on PATH. */
+  /** An rclone address is used, but rclone is not in the PATH. */
   noRclone: {
     category: 'usage',
     next: 'Install rclone (rclone.org) on this machine, and set up the remote with "rclone config".',
@@ -52,12 +52,12 @@ export const copyErrors = errorTable('copies', {
     category: 'usage',
     next: 'Set RCLONE_CONFIG_PASS to the password of your rclone configuration, also where the agent runs.',
   },
-  /** Something was to be changed in copies that are only read. */
+  /** A change was requested for copies, which are read-only. */
   readOnly: {
     category: 'usage',
     next: 'You can restore, verify and view the copy. To change it, export it and work on that file.',
   },
-  /** The place, or rclone, gives another reason. */
+  /** The location or rclone reports another error. */
   failed: {
     category: 'failed',
     next: 'Fix the problem in the message. The backup is safe in the vault. The next run of the agent or of "cluster-backup copy" copies it.',

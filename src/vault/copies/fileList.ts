@@ -1,11 +1,11 @@
 import type { CopiedFile } from '../../core/ports';
 import { copyErrors } from './errors';
 
-/** In one listing: hourly backups of a cluster for fifty years. */
+/** The limit for one listing: hourly backups of a cluster for fifty years. */
 const MOST_FILES = 1_000_000;
 const MOST_NAME_BYTES = 128 << 20;
 
-/** The files of a location, collected while it lists them. */
+/** Collects the files of a location while it is listed. */
 export class FileList {
   readonly files: CopiedFile[] = [];
   private nameBytes = 0;
@@ -15,7 +15,7 @@ export class FileList {
 
   /** @throws `copies.incompleteList` above the limits */
   add(name: string, bytes: number): void {
-    // Copied, because a part of a response keeps the whole response in memory.
+    // The name is copied, because a substring keeps the whole response in memory.
     const copied = Buffer.from(name);
     this.nameBytes += copied.length;
     if (this.files.length === MOST_FILES) throw listTooLong(this.where, `${MOST_FILES} files`);

@@ -18,7 +18,7 @@ import { readBack, pieces } from './reading';
 
 const PIECE_BYTES = 1 << 18;
 
-/** A folder of this machine or of a mounted share. It is laid out as a vault, and can be used as one. */
+/** Stores copies in a local folder or a mounted share. It has the layout of a vault, and can be used as one. */
 export function openFolder(folder: string, known?: KnownVaults): CopyStore {
   const root = resolve(folder);
   const mark = new VaultMark(root, known);
@@ -100,7 +100,7 @@ export function openFolder(folder: string, known?: KnownVaults): CopyStore {
       const path = pathOf(name);
       try {
         await make(path);
-        // Named as the vault's own, so that it is cleared up after as they are.
+        // Named like a vault's temporary files, so that the same cleanup deletes it.
         const temp = `${path}.${newOwner().token}${TEMP}`;
         await writeNewFile(temp, text);
         await renameSynced(temp, path);

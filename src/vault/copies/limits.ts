@@ -7,25 +7,24 @@ import { copyErrors } from './errors';
 
 const MINUTE = 60_000;
 
-/** Time limits of a location, in milliseconds. */
+/** The timeouts of a location. */
 export interface CopyLimits {
   /** For each request, and for reading a manifest. */
   response: number;
-  /** For a transfer that is slower than `SLOWEST`. A faster one may take any time. */
+  /** For a transfer that is slower than `MIN_BYTES_PER_SECOND`. A faster one may take any time. */
   progress: number;
 }
 
 const LIMITS: CopyLimits = { response: 5 * MINUTE, progress: 10 * MINUTE };
-/** How long (ms) to wait for the end of a cancelled request, and for the release of a lock. */
+/** How long to wait for a cancelled request to end, and for a lock to be released. */
 const END_MS = 5_000;
-/** Bytes per second. A few bytes now and then are no progress. */
+/** A few bytes now and then don't count as progress. */
 const SLOWEST = 1024;
 
 /**
- * Gives up requests that a location does not respond to. A disconnected share does not even respond to being cancelled: such a
- * call is left behind.
+ * Adds timeouts to a store's requests. A call to a disconnected share can't even be cancelled, so it is abandoned.
  *
- * @param place the location, for people
+ * @param location for messages
  */
 export function withLimits(store: CopyStore, place: string, limits = LIMITS): CopyStore {
   const silent = copyErrors.unreachable({
@@ -68,7 +67,7 @@ export function withLimits(store: CopyStore, place: string, limits = LIMITS): Co
         return store.put(name, file, { ...context, signal, progress });
       }),
     async read(name, signal) {
-      // The signal has to end the stream, too, which is read after this has returned.
+      // The caller's signal is passed on, because it must also end the stream after this returns.
       const stream = relayed(await request(signal, () => store.read(name, signal)));
       const timer = setTimeout(() => stream.destroy(silent), limits.response);
       return stream.once('close', () => clearTimeout(timer));
@@ -77,10 +76,10 @@ export function withLimits(store: CopyStore, place: string, limits = LIMITS): Co
 }
 
 /**
- * Reads the contents of a copy, which may take any time at the minimum transfer rate.
+ * Reads the contents of a copy. That may take any time, as long as the minimum transfer rate is reached.
  *
- * @param file with the size in its manifest
- * @param path of the copy, for people
+ * @param file with the size from its manifest
+ * @param path of the copy, for messages
  * @throws `copies.unreachable`; the stream also fails with `verify.storedSize` as soon as it is too long
  */
 export async function readContents(
@@ -109,7 +108,7 @@ export async function readContents(
     });
   });
   const timer = setTimeout(() => {
-    // Time in which the reader takes nothing is not the location's fault.
+    // A slow reader is not the location's fault.
     if (!source.isPaused()) stream.destroy(slow);
   }, progress).unref();
   source.on('resume', () => timer.refresh()).once('end', () => clearTimeout(timer));
@@ -119,7 +118,10 @@ export async function readContents(
   });
 }
 
-/** The same bytes in a stream that fails at once when it is destroyed. A download or a file first waits for its next bytes. */
+/**
+ * Relays a stream through one that fails at once when it is destroyed. A download or a file would first wait for its
+ * next bytes.
+ */
 function relayed(source: Readable, refusal?: (chunk: Buffer) => Error | undefined): Readable {
   const relay = new Transform({
     highWaterMark: 1 << 20,
@@ -129,9 +131,10 @@ function relayed(source: Readable, refusal?: (chunk: Buffer) => Error | undefine
 }
 
 /**
- * Tells whether an update shows more than all before it: what is only sent again is no progress.
+ * Returns a function that checks whether an update goes beyond all earlier ones. Bytes that are sent again are no
+ * progress.
  *
- * @param step bytes that count as progress
+ * @param step the bytes that count as progress
  */
 function furthest(step: number): (update: ProgressUpdate) => boolean {
   let phase: string | undefined;
@@ -146,7 +149,7 @@ function furthest(step: number): (update: ProgressUpdate) => boolean {
   };
 }
 
-/** @throws `error` where the work neither ends nor goes on within the limit */
+/** @throws `error` if the work neither ends nor reports progress within the timeout */
 function limited<T>(
   outer: AbortSignal,
   limit: number,

@@ -4,9 +4,9 @@ import type { KnownVaults } from '../mark';
 import { copyErrors } from './errors';
 
 /**
- * Opens a place that holds copies; what speaks to it is loaded then.
+ * Opens a location of copies, and loads its client on demand.
  *
- * @param known tells a folder whose disk is not mounted from an empty one
+ * @param known distinguishes an unmounted folder from an empty one
  * @throws `copies.badAddress`
  */
 export async function openCopies(address: string, known?: KnownVaults): Promise<CopyStore> {

@@ -10,7 +10,7 @@ import { RcloneProgram, STATS_FLAGS } from './rcloneProgram';
 import { readBack, pieces } from './reading';
 
 const PIECE_BYTES = 1 << 20;
-/** Checksums that Node can calculate, as it names them. rclone's names were "MD5" and "SHA-1" before. */
+/** Node's names of the checksums that it can calculate. Older versions of rclone call them "MD5" and "SHA-1". */
 const CHECKSUMS = ['sha256', 'md5', 'sha1'];
 
 const listed = z.array(z.object({ Path: z.string(), Size: z.number() }));
@@ -23,17 +23,19 @@ const information = z.object({
   }),
 });
 
-/** What a remote can do. */
 interface Abilities {
-  /** Of the checksum that is compared: for Node, and for rclone. */
+  /** The checksum to compare, with its names in Node and in rclone. */
   checksum?: { algorithm: string; name: string };
-  /** Files can be renamed. In a bucket, that would store them twice, but there they appear only when they are complete. */
+  /**
+   * Files are uploaded under a temporary name. In a bucket that would store them twice, and it is not needed: objects
+   * appear only when complete.
+   */
   canRename: boolean;
-  /** Files get another name without a download. */
+  /** Files can be moved without a download. */
   canMove: boolean;
 }
 
-/** What a person's own rclone reaches, by its configuration: some seventy kinds of storage. */
+/** Stores copies through the user's rclone and its configuration, which supports about seventy types of storage. */
 export function openRemote(remote: string): CopyStore {
   const where = `rclone:${remote}`;
   const rclone = new RcloneProgram(where);
@@ -82,7 +84,9 @@ export function openRemote(remote: string): CopyStore {
     return parse(listed, out);
   };
 
-  /** rclone does not find a folder that this user may not see either: the folder above it shows which of them it is. */
+  /**
+   * rclone also reports "not found" for a folder that the user may not read. Listing the parent shows which case it is.
+   */
   const mustBeMissing = async (path: string, signal: AbortSignal): Promise<void> => {
     const [, top = '', inner = ''] = /^([^:]*:\/*)([^]*?)\/*$/.exec(path) ?? [];
     if (inner === '') return;
@@ -100,7 +104,7 @@ export function openRemote(remote: string): CopyStore {
     return files.some((file) => file.name === name);
   };
 
-  /** The checksum that the storage reports counts if it is that of the backup. If not, the bytes themselves do. */
+  /** Accepts the checksum that the storage reports if it matches. Otherwise the copy is read back. */
   const verify = async (
     name: string,
     file: LocalFile,
@@ -133,7 +137,7 @@ export function openRemote(remote: string): CopyStore {
       const first = canRename ? name + PARTIAL : name;
       const told = (done: number): void =>
         progress({ phase: `Copying to ${where}`, done, total: file.bytes, unit: 'bytes' });
-      // A damaged copy may have the same size and time: without the flag, it would be taken for this file.
+      // A damaged copy may have the same size and time. Without the flag, rclone would skip the upload.
       const args = ['copyto', '--ignore-times', ...STATS_FLAGS, file.path, pathOf(first)];
       const percent = (done: number): void => told(Math.floor((file.bytes * done) / 100));
       const { error } = await rclone.run(args, signal, { percent });
@@ -168,7 +172,7 @@ export function openRemote(remote: string): CopyStore {
       });
       const reading = new Transform({
         transform: (chunk: Buffer, _, done) => done(null, chunk),
-        // What was cut off must not look like the end.
+        // A truncated download must not look complete.
         flush: (done) => void complete.then(() => done(), done),
       });
       complete.catch((error: unknown) => reading.destroy(error as Error));
@@ -187,10 +191,10 @@ export function openRemote(remote: string): CopyStore {
 }
 
 /**
- * Reads a file to its end before anything is sent.
+ * Reads the whole file before anything is sent, and returns its checksum.
  *
- * @param algorithm of the checksum to calculate, for Node
- * @throws `verify.storedHash` if it does not match its manifest
+ * @param algorithm Node's name of the checksum
+ * @throws `verify.storedHash` if the file does not match its manifest
  */
 async function sumOf(
   file: LocalFile,

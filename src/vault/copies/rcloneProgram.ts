@@ -6,15 +6,15 @@ import type { ClusterBackupError } from '../../core/errors';
 import { copyErrors } from './errors';
 import { listTooLong } from './fileList';
 
-/** What rclone ends with if there is no such folder or file (rclone.org/docs, "Exit code"). */
+/** rclone's exit codes for a missing folder or file (rclone.org/docs, "Exit code"). */
 const NOT_FOUND = [3, 4];
-/** Up to 1.5x, `deletefile` ends as with any other failure. */
+/** Up to version 1.5x, `deletefile` exits with the general failure code instead. */
 const NOT_FOUND_WORDS = /(directory|object) not found|is a directory or doesn't exist/i;
 /** Progress with `--stats-one-line`: "100M / 1 GBytes, 10%, 5 MBytes/s, ETA 3m". */
 const STATS = /, (\d+)%, /;
-/** Output other than the contents of a file. A listing has some 200 bytes for each file. */
+/** The limit for output other than file contents. A listing has about 200 bytes for each file. */
 const MOST_BYTES = 64 << 20;
-/** Characters of a message that are kept. */
+/** Longer messages are truncated. */
 const LONGEST_LINE = 4096;
 
 type Child = ChildProcessByStdio<Writable, Readable, Readable>;
@@ -23,13 +23,13 @@ type Child = ChildProcessByStdio<Writable, Readable, Readable>;
 export interface RcloneEnd {
   /** Why it failed; undefined if it did not. */
   error?: ClusterBackupError;
-  /** rclone found no such file or folder: there is none, or this user may not see it. */
+  /** rclone found no such file or folder. It does not exist, or the user may not see it. */
   isNotFound: boolean;
 }
 
 export interface RcloneOptions {
   input?: string;
-  /** Told how much of a transfer is done, with `STATS_FLAGS`. */
+  /** Receives the progress of a transfer. Needs `STATS_FLAGS`. */
   percent?: (done: number) => void;
 }
 
@@ -46,7 +46,7 @@ export class RcloneProgram {
     percent?: RcloneOptions['percent'],
   ): { child: Child; ended: Promise<RcloneEnd> } {
     throwIfCancelled(signal);
-    // It asks nobody: a configuration with a password takes RCLONE_CONFIG_PASS.
+    // rclone must not prompt. An encrypted configuration needs RCLONE_CONFIG_PASS.
     const child: Child = spawn('rclone', ['--ask-password=false', ...args], {
       stdio: ['pipe', 'pipe', 'pipe'],
       // A flag of 1.51, which saves a request for each file of a bucket. Older ones ignore the variable.
@@ -120,7 +120,7 @@ function readLines(stream: Readable, onLine: (line: string) => void): void {
   stream.once('end', () => onLine(rest));
 }
 
-/** Which error rclone's last line means; the first that matches counts. */
+/** Maps rclone's last line to an error. The first match wins. */
 const REASONS = [
   [
     /didn't find section in config file/i,

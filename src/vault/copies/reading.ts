@@ -7,10 +7,10 @@ import { openNoFollow } from '../files';
 import { copyErrors } from './errors';
 
 /**
- * A file in pieces of one size, the last one shorter; each has a buffer of its own.
+ * Reads a file in chunks of equal size, except for the last. Each chunk has its own buffer.
  *
- * @param spare gives a buffer of that size that is not needed any more, where there is one
- * @throws `verify.storedHash` before the last piece, where the file is not what it was
+ * @param spare returns a reusable buffer of that size, if there is one
+ * @throws `verify.storedHash` before the last chunk, if the file does not match its checksum
  */
 export async function* pieces(
   { path, bytes, sha256 }: LocalFile,

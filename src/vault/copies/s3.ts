@@ -23,37 +23,39 @@ import { Checksums, Upload } from './s3Upload';
 
 type Bucket = Extract<CopyAddress, { kind: 's3' }>;
 
-/** How often a download that broke off is gone on with. */
+/** The limit for consecutive download attempts that make no progress. */
 const READS = 5;
 const MOST_PAGES = 10_000;
 
-/** How long (ms) a server may take to be reached, and to go on. However long a transfer takes, only silence ends it. */
+/** The timeouts for connecting and for an idle connection. A transfer may take any time while bytes arrive. */
 const REACHED_MS = 10_000;
 const SILENCE_MS = 120_000;
-/** How long (ms) a listing or another response may take as a whole. */
+/** The timeout for a whole listing or other short response. */
 const LONGEST_MS = 5 * 60_000;
 
 /**
- * A bucket, by the AWS client. A large file goes in parts; parts that an upload left that was cut off are not sent again.
+ * Stores copies in a bucket, through the AWS SDK. A large file is uploaded in parts, and an interrupted upload is
+ * resumed.
  *
- * @param limits `silence`: milliseconds without a byte after which a request is sent again; `longest`: for a whole response
+ * @param limits `silence`: the milliseconds without a byte after which a request is sent again; `longest`: the timeout
+ *   for a whole response
  * @throws `copies.badAddress`
  */
 export async function openBucket(
   { bucket, prefix, options }: Bucket,
   { silence = SILENCE_MS, longest = LONGEST_MS } = {},
 ): Promise<CopyStore> {
-  // What it says of Node's age is for those who choose its version.
+  // The SDK's warning about an old Node version is not useful to our users.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
   const { client: settings, agents, proxy, hasSha256 } = await readAwsSettings(options);
   const client = new S3Client({
     ...settings,
     maxAttempts: 5,
     requestHandler: { connectionTimeout: REACHED_MS, socketTimeout: silence, ...agents },
-    // With an agent of ours, the SDK sends this header but does not wait for the answer.
+    // With a custom agent, the SDK sends this header but does not wait for the response.
     ...(Object.keys(agents).length > 0 && { expectContinueHeader: false }),
     streamCollector: collect,
-    // Many services refuse the newer ones. What they accept is sent with each file.
+    // Many services reject the newer checksums. One that they accept is sent with each file.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
   });
@@ -108,7 +110,8 @@ export async function openBucket(
     async write(name, text, signal) {
       const Body = Buffer.from(text);
       const file = { Bucket: bucket, Key: keyOf(name), Body };
-      // Never in the storage class of the copies: archives can't be read, and without manifests there is no list of copies.
+      // Manifests never use the storage class of the copies: archived files can't be read, and the list of copies needs
+      // the manifests.
       const put = { ...encrypted, ...file, ...checksums.sent(checksums.of(Body)) };
       const { VersionId } = await requests.ask('s3:PutObject', signal, (limited) =>
         client.send(new PutObjectCommand(put), limited),
@@ -148,7 +151,7 @@ export async function openBucket(
               done += chunk.length;
               yield chunk;
             }
-            // What was cut off may look like the end.
+            // A truncated download may end without an error.
             if (done >= (first.bytes ?? 0)) return;
           } catch (error) {
             broken = error;
@@ -174,7 +177,7 @@ export async function openBucket(
           client.send(new GetObjectLockConfigurationCommand({ Bucket: bucket }), limited),
         )
         .catch(() => {
-          // None is set, the server knows none, or this user may not ask.
+          // No object lock is set, the server does not support it, or the user may not read it.
           throwIfCancelled(signal);
           return undefined;
         });
@@ -201,10 +204,10 @@ export async function openBucket(
 }
 
 /**
- * The token of a listing's next page; undefined at the end.
+ * Returns the token of a listing's next page, or undefined at the end.
  *
  * @param seen checksums of the tokens so far
- * @throws `copies.incompleteList` if there are more pages, and no way to get them
+ * @throws `copies.incompleteList` if there are more pages but no way to get them
  */
 function nextPage(
   isTruncated: boolean | undefined,
@@ -228,12 +231,12 @@ function nextPage(
   return token;
 }
 
-/** What an unversioned file has in place of a version's ID. */
+/** The version ID of an unversioned file. */
 const NONE = 'null';
 
 /**
- * Deletes files. A versioned bucket, such as each of Backblaze, only hides a deleted or replaced file, and charges for it until
- * its version is deleted.
+ * Deletes files with all their versions. A versioned bucket, such as every Backblaze bucket, only hides a deleted or
+ * replaced file, and charges for it until its version is deleted.
  */
 class Versions {
   /** Whether the bucket kept versions that these credentials may not delete. */
@@ -245,7 +248,7 @@ class Versions {
     private readonly Bucket: string,
   ) {}
 
-  /** What is not there is no error. */
+  /** A missing file is not an error. */
   async remove(Key: string, signal: AbortSignal): Promise<void> {
     if (await this.deleteAllBut(undefined, Key, signal)) return;
     const asked = new DeleteObjectCommand({ Bucket: this.Bucket, Key });
@@ -265,7 +268,7 @@ class Versions {
     if (!(await this.deleteAllBut(current, Key, signal))) this.areKept = true;
   }
 
-  /** @returns whether the bucket is versioned, and the others are gone */
+  /** @returns whether the bucket is versioned and the other versions were deleted */
   private async deleteAllBut(
     current: string | undefined,
     Key: string,

@@ -2,16 +2,16 @@ import type { Readable } from 'node:stream';
 import { coreErrors, isCancellation, throwIfCancelled } from '../../core/errors';
 import { copyErrors } from './errors';
 
-/** The longest response but a download: a page of a listing has some 500 kB. */
+/** The limit for a response other than a download. A page of a listing has about 500 kB. */
 const MOST_BYTES = 16 << 20;
 
 /** Sends requests to a bucket. An error names the bucket, the service's own reason and the permission that is missing. */
 export class Requests {
   /**
    * @param where the bucket, for messages
-   * @param proxy in use, for messages
-   * @param longest milliseconds for a whole response, other than those of uploads and downloads
-   * @param renew looks for the credentials again
+   * @param proxy the proxy in use, for messages
+   * @param timeoutMs for a whole response, except for uploads and downloads
+   * @param renew reads the credentials again
    */
   constructor(
     private readonly where: string,
@@ -20,7 +20,7 @@ export class Requests {
     private readonly renew: () => Promise<unknown>,
   ) {}
 
-  /** A request with a short response, or several that belong together. */
+  /** Sends a request with a short response, or several that belong together. */
   ask<T>(
     permission: string,
     signal: AbortSignal,
@@ -37,7 +37,7 @@ export class Requests {
     );
   }
 
-  /** An upload or a download: only silence ends it, however long it takes. */
+  /** Runs an upload or a download. It has no total timeout, only the idle timeout. */
   async transfer<T>(permission: string, signal: AbortSignal, run: () => Promise<T>): Promise<T> {
     throwIfCancelled(signal);
     try {
@@ -59,7 +59,7 @@ export class Requests {
     const { name = '', message = '', code = '', $metadata } = (error ?? {}) as Partial<Failure>;
     const status = $metadata?.httpStatusCode;
     const words = `${name} ${code}`.trim();
-    // The SDK adds lines for developers, and has its own word if the service gave no reason.
+    // The SDK adds lines for developers, and uses a placeholder if the service gave no reason.
     const [first = ''] = message.split('\n');
     const own = /^(Unknown(Error)?)?$/.test(words) ? `HTTP status ${status ?? 'unknown'}` : words;
     const isSilent = ['', name, 'UnknownError'].includes(first);
@@ -111,14 +111,14 @@ const KEYS =
 const FULL = /QuotaExceeded|StorageFull|EntityTooLarge|InsufficientStorage/;
 const SILENT = /ECONN|ENOTFOUND|EAI_AGAIN|EHOST|ENETUNREACH|ETIMEDOUT|EPIPE|Timeout/i;
 
-/** Whether the service refused a request, for which there may be another way; anything else may be over soon. */
+/** Whether the service refused a request, so that a fallback makes sense. Other errors may be temporary. */
 export function isRefusal(error: unknown): boolean {
   const { cause } = error as { cause?: Partial<Failure> };
   const status = cause?.$metadata?.httpStatusCode ?? 0;
   return (status >= 400 && status < 500) || status === 501;
 }
 
-/** Reads a response for the SDK, which itself would read one without an end until the memory is full. */
+/** Reads a response for the SDK, whose own reader would fill the memory with an endless response. */
 export async function collect(body: Readable): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
   let bytes = 0;

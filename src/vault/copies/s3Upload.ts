@@ -16,20 +16,20 @@ import { pieces } from './reading';
 import { isRefusal } from './s3Requests';
 import type { Requests } from './s3Requests';
 
-/** Smallest parts; S3 takes 10,000 of them at most, and none below 5 MB but the last. */
+/** The smallest part size. S3 accepts at most 10,000 parts, and only the last may be below 5 MB. */
 const PART_BYTES = 8 << 20;
 const MOST_PARTS = 9_000;
-/** Parts on their way at once: with the one that is read, some 40 MB of memory. */
+/** With the part that is being read, this needs about 40 MB of memory. */
 const AT_ONCE = 4;
 
 /**
- * The checksum that is sent with data, for the service to compare, and looked for in its response. SHA-256 if the service has
- * it; else MD5, which an ETag is, unless the service encrypts with a key of its own (SSE-KMS).
+ * The checksum that is sent with data, and expected in the response. It is SHA-256 if the service supports that.
+ * Otherwise it is MD5, which equals the ETag unless the service encrypts with its own key (SSE-KMS).
  */
 export class Checksums {
   constructor(private readonly hasSha256: boolean) {}
 
-  /** For a new upload in parts. */
+  /** For a new multipart upload. */
   get algorithm(): 'SHA256' | undefined {
     return this.hasSha256 ? 'SHA256' : undefined;
   }
@@ -45,7 +45,7 @@ export class Checksums {
     return this.hasSha256 ? { ChecksumSHA256: text } : { ContentMD5: text };
   }
 
-  /** @param parts of a finished upload in parts: its checksum is that of the parts' checksums */
+  /** @param parts the part count of a completed multipart upload, whose checksum is that of the parts' checksums */
   isIn(response: Stored, checksum: Buffer, parts?: number): boolean {
     const end = parts === undefined ? '' : `-${parts}`;
     if (this.hasSha256) return response.ChecksumSHA256 === checksum.toString('base64') + end;
@@ -65,9 +65,12 @@ export interface Uploaded {
   version: string | undefined;
 }
 
-/** One file on its way. */
+/** The upload of one file. */
 export class Upload {
-  /** The service's checksums are not those of the data. Parts then count by their size, as the copy is read back anyway. */
+  /**
+   * The service's checksums are not those of the data. Existing parts are then matched by size, because the copy is
+   * read back anyway.
+   */
   private isOpaque = false;
 
   constructor(
@@ -117,7 +120,7 @@ export class Upload {
       const own = this.checksums.algorithm && { ChecksumSHA256: sum.toString('base64') };
       parts.push({ PartNumber, ETag, ...own });
       told((done += Body.length));
-      // Thousands of new ones would be in memory for long after they were sent.
+      // Buffers are reused, because thousands of new ones would stay in memory long after they were sent.
       if (Body.length === size) spare.push(Body);
     };
     try {
@@ -128,18 +131,18 @@ export class Upload {
           .catch((error: unknown) => void (broken ??= error))
           .finally(() => underWay.delete(sent));
         underWay.add(sent);
-        // The first one shows whether the other parts that are there can be recognized by their checksums.
+        // The first part shows whether the existing parts can be recognized by their checksums.
         const isFirst = number === 1 && known.size > 0;
         if (isFirst || underWay.size >= AT_ONCE) await Promise.race(underWay);
       }
     } finally {
       await Promise.all(underWay);
     }
-    // The parts stay there: the next try goes on with them.
+    // The uploaded parts are kept, so that the next attempt can resume.
     if (broken !== undefined) throw broken as Error;
     parts.sort((a, b) => (a.PartNumber ?? 0) - (b.PartNumber ?? 0));
     const whole = { ...this.target, UploadId, MultipartUpload: { Parts: parts } };
-    // Amazon may need minutes to put a large file together, and sends blanks meanwhile.
+    // Amazon may need minutes to assemble a large file, and sends whitespace meanwhile.
     const response = await this.requests.transfer('s3:PutObject', signal, () =>
       this.client.send(new CompleteMultipartUploadCommand(whole), { abortSignal: signal }),
     );
@@ -157,7 +160,7 @@ export class Upload {
     return { isVerified: this.checksums.isIn(response, sum), version: response.VersionId };
   }
 
-  /** The upload that was cut off, with the parts that arrived, or a new one. */
+  /** Resumes an interrupted upload with its existing parts, or starts a new one. */
   private async begin(
     signal: AbortSignal,
   ): Promise<{ UploadId: string; parts: Map<number, Part> }> {
@@ -166,7 +169,7 @@ export class Upload {
       if (before !== undefined)
         return { UploadId: before, parts: await this.parts(before, signal) };
     } catch (error) {
-      // Not every service lists them, and not every user may ask: the upload starts at the beginning then.
+      // If the service or the user can't list uploads, the upload starts from the beginning.
       if (!isRefusal(error)) throw error;
     }
     const ChecksumAlgorithm = this.checksums.algorithm;
@@ -182,7 +185,7 @@ export class Upload {
     throw copyErrors.failed({ message: `${this.where} did not start the upload.` });
   }
 
-  /** The newest upload of this file that was not finished. Others are deleted: their parts cost money. */
+  /** Finds the newest unfinished upload of this file. Others are deleted, because their parts cost money. */
   private async unfinished(signal: AbortSignal): Promise<string | undefined> {
     const { Bucket, Key } = this.target;
     const listed = await this.requests.ask('s3:ListBucketMultipartUploads', signal, (options) =>
