@@ -9,12 +9,12 @@ import type {
 } from '../core/ports';
 import { detect, DETECT_HEAD_BYTES, formatById, formatThatTells, readerOf } from './formats';
 
-/** A tar's first headers, with what extends them, and what its first member begins with. */
+/** Enough for the first headers of a tar, their extensions, and the start of the first member. */
 const HEAD_BYTES = 8192;
 
 /**
- * The format of a file of which only its bytes are sure: an encrypted one, or one without a manifest. The check finds
- * out by what comes, and falls back to `assumed`, which then says what is wrong.
+ * Returns a format that detects the real one from the first bytes, for files that are encrypted or have no manifest. If
+ * detection fails, the checker of `assumed` reports what is wrong.
  */
 export function formatByBytes(assumed: SnapshotFormat): SnapshotFormat {
   return {
@@ -30,9 +30,9 @@ export function formatByBytes(assumed: SnapshotFormat): SnapshotFormat {
 class CheckerByBytes<C extends SnapshotChecker> implements SnapshotChecker {
   private head: Uint8Array[] = [];
   private headBytes = 0;
-  /** What reads it, once its beginning has come. */
+  /** The checker of the detected format, once enough bytes have arrived. */
   chosen: C | undefined;
-  /** What it is by its bytes, where that was asked. */
+  /** The detected kind of file. Only `FileKindChecker` sets it. */
   kind: FileKind = { id: 'unknown', title: 'file of an unknown kind' };
   private isOver = false;
 
@@ -61,7 +61,7 @@ class CheckerByBytes<C extends SnapshotChecker> implements SnapshotChecker {
     this.chosen?.destroy();
   }
 
-  /** Id of the format that it is of; undefined for the assumed one. */
+  /** Returns the ID of the detected format, or undefined to use the assumed one. */
   protected formatOf(head: Buffer): string | undefined {
     return readerOf(head, this.assumed.id);
   }
@@ -86,12 +86,12 @@ class ReaderByBytes extends CheckerByBytes<ContentsReader> implements ContentsRe
   }
 }
 
-/** Kinds that say nothing of the system: the assumed one has the best words for them. */
+/** Kinds that do not identify a system. The assumed format has the best messages for them. */
 const GENERAL: readonly string[] = ['openpgp', 'gzip', 'tar', 'unknown'];
 
-/** Reads a file as what its bytes say it is. */
+/** Reads a file in the format that its first bytes indicate, and records its kind. */
 export class FileByBytes<C extends SnapshotChecker> extends CheckerByBytes<C> {
-  /** @param name the file's own */
+  /** @param name the file name */
   constructor(
     assumed: SnapshotFormat,
     private readonly name: string,
@@ -100,7 +100,7 @@ export class FileByBytes<C extends SnapshotChecker> extends CheckerByBytes<C> {
     super(assumed, open);
   }
 
-  /** What has read it; of a file that could not even be begun, what would have. */
+  /** Returns the checker that read the file, or one of the assumed format if reading never started. */
   async reader(): Promise<C> {
     return this.chosen ?? this.open(this.assumed, this.kind);
   }

@@ -6,7 +6,7 @@ import { isTar } from './shared/tar/tarHeaders';
 
 const formats = systems.flatMap(({ format }) => format ?? []);
 
-/** The names of all editors of backups, each with the format that files are read in where nothing else tells. */
+/** Maps each backup editor to the format that it assumes for unrecognized files. */
 export const editors: ReadonlyMap<string, string> = new Map(
   formats.flatMap(({ id, editors: own = [] }) => own.map((editor) => [editor, id])),
 );
@@ -16,17 +16,17 @@ export function editorOf(format: string): string | undefined {
   return [...editors].find(([, of]) => of === format)?.[0];
 }
 
-/** The format that a file is read in of which nothing tells whose it is: it says what is wrong. */
+/** The format assumed for unrecognized files. Its checker reports what is wrong. */
 export const usualFormat = formats[0]?.id ?? '';
 
-/** How much of a file is worth reading to tell what it is. */
+/** The number of bytes needed to detect the kind of a file. */
 export const DETECT_HEAD_BYTES = 64 * 1024;
 
 /**
- * Tells what a file is by its first bytes, never by its name alone.
+ * Detects the kind of a file from its first bytes, never from its name alone.
  *
- * @param head the first `DETECT_HEAD_BYTES`, or all there are
- * @param name the file's name: decides only where bytes are ambiguous, as for a Raft folder's state.bin
+ * @param head the first `DETECT_HEAD_BYTES`, or the whole file if it is shorter
+ * @param name used only if the bytes are ambiguous, as for the state.bin of a Raft folder
  */
 export function detect(head: Uint8Array, name = ''): FileKind {
   const bytes = Buffer.from(head.buffer, head.byteOffset, head.byteLength);
@@ -47,7 +47,7 @@ function identify(head: Buffer, name: string): { kind: FileKind; format: FormatI
   return undefined;
 }
 
-/** `detect` for a file on disk. Rejects with the file system's own error. */
+/** Detects the kind of a file on disk. Rejects with the error of the file system. */
 export async function detectFile(path: string): Promise<FileKind> {
   const file = await open(path);
   try {
@@ -59,7 +59,7 @@ export async function detectFile(path: string): Promise<FileKind> {
   }
 }
 
-/** The format of that id, as manifests and systems name it. Throws `snapshot.unknownFormat`. */
+/** Loads a format by the ID used in manifests and system definitions. Throws `snapshot.unknownFormat`. */
 export async function formatById(id: string): Promise<SnapshotFormat> {
   const format = formats.find((known) => known.id === id);
   if (format !== undefined) return format.load();
@@ -68,20 +68,20 @@ export async function formatById(id: string): Promise<SnapshotFormat> {
   });
 }
 
-/** Whether backups of that format are one text. */
+/** Whether a backup in this format is a single text file. */
 export function isTextFormat(id: string | undefined): boolean {
   return formats.some((known) => known.id === id && known.packing === 'text');
 }
 
-/** Id of the format a file's ending speaks for, with or without the ending of its encryption. */
+/** Returns the ID of the format that the file extension suggests, ignoring an encryption extension. */
 export function formatOfFile(name: string): string | undefined {
   const plain = name.toLowerCase().replace(/\.(gpg|pgp|asc)$/, '');
   return formats.find(({ ending }) => plain.endsWith(ending))?.id;
 }
 
 /**
- * Id of the format whose reader takes what begins so, or says best what is wrong with it; undefined where the bytes
- * don't speak against the assumed one.
+ * Returns the ID of the format that can read these bytes, or best explain what is wrong with them. Returns undefined if
+ * the bytes do not contradict the assumed format.
  */
 export function readerOf(head: Buffer, assumed: string): string | undefined {
   const packing = packingOf(head);
@@ -91,7 +91,7 @@ export function readerOf(head: Buffer, assumed: string): string | undefined {
   return packing === 'text' || alike.some(({ id }) => id === assumed) ? undefined : alike[0]?.id;
 }
 
-/** Id of the format that told what a file is, which may be other data of the same product. */
+/** Returns the ID of the format that recognized the file, which need not be a backup of that system. */
 export function formatThatTells(head: Buffer, name: string): string | undefined {
   return identify(head, name.toLowerCase())?.format.id;
 }
@@ -102,8 +102,8 @@ function packingOf(bytes: Buffer): FormatInfo['packing'] {
 }
 
 /**
- * An encrypted OpenPGP message (RFC 9580, 4.2 and 5): armoured, or beginning with a packet of an
- * encrypted session key.
+ * Recognizes an encrypted OpenPGP message (RFC 9580, 4.2 and 5): armored, or starting with an encrypted session key
+ * packet.
  */
 function isOpenPgp(bytes: Buffer): boolean {
   if (/^\s*-----BEGIN PGP MESSAGE-----/.test(bytes.toString('latin1', 0, 64))) return true;

@@ -5,10 +5,10 @@ import { swarm } from './swarm/definition';
 import { ucp } from './ucp/definition';
 import { upsun } from './upsun/definition';
 
-/** Every system this version knows. Definitions are light; the rest of an adapter loads when it is used. */
+/** All supported systems. Definitions are small; each adapter is loaded on first use. */
 export const systems: readonly SystemDefinition[] = [consul, swarm, ucp, dcos, upsun];
 
-/** The definition of a system, or undefined when this version does not know it. */
+/** Returns the definition of a system, or undefined if this version does not support it. */
 export function systemById(id: string): SystemDefinition | undefined {
   return systems.find((system) => system.id === id);
 }

@@ -15,17 +15,17 @@ import { planItems, readTarget } from './restorePlan';
 import { readStatus } from './status';
 import { TakeBack } from './takeBack';
 
-/** Consul through its HTTP API. The environment is the one of Consul's own tool. */
+/** Creates the adapter for Consul's HTTP API. It reads the same environment variables as the Consul CLI. */
 export const createConsulAdapter = (cluster: ConnectedCluster, env: Environment): WholeAdapter =>
   new ConsulAdapter(cluster, env);
 
 class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   readonly #clients: Promise<ConsulClient>[] = [];
   #client: Promise<ConsulClient> | undefined;
-  /** Services that the planned restore brings back for minutes only. */
+  /** Services without an agent: the planned restore brings them back for a few minutes only. */
   #leaving: readonly string[] = [];
   #takeBack: TakeBack | undefined;
-  /** What was sent, to be compared. */
+  /** Digests of the restored keys, for the check after the restore. */
   #values: KeyValues | undefined;
 
   constructor(
@@ -86,7 +86,7 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     await Promise.all(closed);
   };
 
-  /** One for the plan and the writes: they rest on what the plan saw. */
+  /** Planning and applying share one instance, because the writes depend on the state read for the plan. */
   async #single(): Promise<TakeBack> {
     return (this.#takeBack ??= new TakeBack(await this.#own()));
   }
@@ -95,7 +95,7 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     if (this.#client === undefined) {
       const opened = this.#open({});
       this.#client = opened;
-      // A file that could not be read may be there the next time.
+      // Do not cache the failure: an unreadable file may be readable next time.
       opened.catch(() => {
         if (this.#client === opened) this.#client = undefined;
       });
@@ -117,7 +117,7 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   }
 }
 
-/** A token that was given by hand also wins over a token file. */
+/** Overrides the configured secrets. A token entered by hand also takes precedence over a token file. */
 function withSecrets(
   target: ConsulTarget,
   secrets: Readonly<Record<string, string>>,

@@ -1,13 +1,13 @@
 import { messageOf } from '../../core/errors';
 import { consulErrors } from './errors';
 
-/** Where Consul's own tool looks when it is told nothing. */
+/** The default address of the Consul CLI. */
 export const DEFAULT_ADDRESS = '127.0.0.1:8500';
 
-/** An address of a Consul agent, taken apart. */
+/** The parsed address of a Consul agent. */
 export interface ConsulAddress {
   kind: 'tcp' | 'unix';
-  /** True for `https://`, false for `http://`, undefined where the address does not say. */
+  /** True for `https://`, false for `http://`, undefined without a scheme. */
   tls: boolean | undefined;
   /** Host and port as in a URL; empty for a socket. */
   host: string;
@@ -18,8 +18,8 @@ export interface ConsulAddress {
 }
 
 /**
- * Takes an address apart as hashicorp/consul api/api.go `NewClient` does: `http://`, `https://`,
- * `unix:///path` or `host:port`; a path becomes a prefix. An absolute path by itself is a socket.
+ * Parses an address like `NewClient` in hashicorp/consul api/api.go: `http://`, `https://`, `unix:///path` or
+ * `host:port`. A path after the host becomes a prefix. An absolute path alone is a socket.
  *
  * @throws `consul.badConnection` for anything else
  */
@@ -38,7 +38,7 @@ export function parseAddress(text: string): ConsulAddress {
   const bare = scheme === undefined ? text.trim() : rest;
   if (!URL.canParse(`http://${bare}`)) throw bad(text, 'it is not a host with a port');
   const url = new URL(`http://${bare}`);
-  // Not shown: it may hold a password.
+  // The message omits the address, which may contain a password.
   if (url.username !== '' || url.password !== '') {
     throw bad(undefined, 'user and password belong in `httpAuth`, as a reference');
   }
@@ -52,7 +52,7 @@ export function parseAddress(text: string): ConsulAddress {
   };
 }
 
-/** What is wrong with an address, or undefined. */
+/** Returns what is wrong with an address, or undefined if it is valid. */
 export function addressProblem(text: string): string | undefined {
   try {
     parseAddress(text);
@@ -62,26 +62,26 @@ export function addressProblem(text: string): string | undefined {
   }
 }
 
-/** Scheme, host and port with `https` or not; for a socket a made-up host. */
+/** Returns scheme, host and port. A socket gets a placeholder host. */
 export function originOf(address: ConsulAddress, tls: boolean): string {
   if (address.kind === 'unix') return 'http://localhost';
   return new URL(`${tls ? 'https' : 'http'}://${address.host}`).origin;
 }
 
-/** The address for people and for what a secret is bound to. */
+/** Formats the address for messages and for binding a secret to it. */
 export function addressText(address: ConsulAddress, tls: boolean): string {
   if (address.kind === 'unix') return `unix://${address.socket}`;
   return originOf(address, tls) + address.prefix;
 }
 
-/** Whether what is sent to this address stays on this machine. */
+/** Whether the address is on this machine. */
 export function isLocal(address: ConsulAddress): boolean {
   if (address.kind === 'unix') return true;
   const name = new URL(`http://${address.host}`).hostname;
   return name === 'localhost' || name === '[::1]' || /^127(\.\d+){3}$/.test(name);
 }
 
-// URL drops a port that is the scheme's own; here the scheme may still change.
+// `URL` drops the default port of its scheme, but the scheme may still change here.
 function hostWithPort(bare: string, url: URL): string {
   const port = /^[^/]*:(\d+)(\/|$)/.exec(bare)?.[1];
   return port === undefined ? url.hostname : `${url.hostname}:${port}`;

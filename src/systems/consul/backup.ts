@@ -13,13 +13,13 @@ interface Answer {
   reply: HttpReply;
 }
 
-/** Milliseconds until the others have noticed that a leader is gone. */
+/** How long the other servers take to notice that the leader is gone. */
 const AFTER_LOSS = 3000;
 
 /**
- * Begins a snapshot: `GET /v1/snapshot` (hashicorp/consul agent/snapshot_endpoint.go). Consul sends its headers
- * first, so a status of 200 says nothing about the end; and an agent that forwards from the leader ends the answer
- * as if it were whole when the leader breaks off. What arrives is to be checked.
+ * Starts a snapshot with `GET /v1/snapshot` (hashicorp/consul agent/snapshot_endpoint.go). The caller must verify the
+ * stream: Consul sends status 200 before the data, and a forwarding agent ends the response normally even if the leader
+ * aborts.
  *
  * @throws `consul.noLeader`, `consul.degraded`, `consul.wrongDatacenter`, `consul.denied`, `consul.staleTooOld`
  */
@@ -62,7 +62,7 @@ async function askAnyServer(client: ConsulClient, context: RunContext): Promise<
   return { status, reply: await askForSnapshot(client, true, context) };
 }
 
-/** A leader that has just gone is still named for a few seconds: asks once more when the next one is there. */
+/** Retries once after a pause, because Consul still reports a lost leader for a few seconds. */
 async function askLeader(client: ConsulClient, context: RunContext): Promise<Answer> {
   const { signal } = context;
   for (let again = false; ; again = true) {
@@ -112,7 +112,7 @@ function refuseWithoutLeader(reply: HttpReply, where: string): string[] {
   });
 }
 
-/** @returns remarks on how far behind the answer was */
+/** Enforces the stale limit, and returns notes on how old the data is. */
 function readStaleness(reply: HttpReply, client: ConsulClient): string[] {
   const { where, staleLimit } = client.target;
   const header = reply.headers['x-consul-lastcontact'];

@@ -9,14 +9,14 @@ import type { KeyValues } from './keyValues';
 import { readStatus } from './status';
 import type { ConsulStatus } from './status';
 
-/** Milliseconds: until the cluster leads itself again, and until its lists hold what they should. */
+/** How long to wait for a leader, and then for the counts to match. */
 const READY = 120_000;
 const SETTLE = 5000;
 const PAUSE = 1000;
 
 /**
- * Kinds to compare. Not nodes, checks and sessions: Consul itself sets those right at once where a server or an agent
- * of the backup is not there.
+ * Nodes, checks and sessions are not compared: Consul changes them immediately if a server or agent of the backup is
+ * missing.
  */
 const COMPARED = [
   'KVS',
@@ -32,7 +32,7 @@ const COMPARED = [
   'ACLAuthMethod',
 ];
 
-/** What passes by itself after a restore. */
+/** Errors that are temporary after a restore. */
 const PASSING = new Set([
   'http.unreachable',
   'http.reset',
@@ -44,10 +44,10 @@ const PASSING = new Set([
 ]);
 
 /**
- * Waits until the cluster leads itself again, then compares what it holds with what the snapshot held.
+ * Waits until the cluster has a leader again, then compares its contents with the snapshot.
  *
- * @throws `consul.noLeader` or what else it failed with when it is not back within two minutes;
- *   `consul.restoreUnchecked` when the restore took the token away
+ * @throws `consul.noLeader` or the last error if the cluster is not back within two minutes; `consul.restoreUnchecked`
+ *   if the restore removed the token
  */
 export async function compareRestored(
   client: ConsulClient,
@@ -61,7 +61,7 @@ export async function compareRestored(
   for (let waited = 0; ; waited += PAUSE) {
     const counts = await countAll(client, status, context.signal);
     const checks = toChecks(content, counts);
-    // With other keys the values need not be looked at; without all of them in view they can't be.
+    // Compare values only if all keys are visible and their number matches.
     const keys = checks.find(({ name }) => name === 'KVS');
     if (keys?.found !== undefined && holds(keys)) {
       const same = await values?.compare(client, context.signal);
@@ -72,7 +72,7 @@ export async function compareRestored(
   }
 }
 
-/** Compares by name; what was written to since the restore can't be compared any more. */
+/** Compares the counts by record type, except for types written since the restore. */
 export function toChecks(content: SnapshotReport, counts: Counts): RestoreCheck[] {
   return COMPARED.flatMap((name) => {
     const expected = content.counts[name] ?? 0;
@@ -84,8 +84,8 @@ export function toChecks(content: SnapshotReport, counts: Counts): RestoreCheck[
 }
 
 /**
- * Restoring keeps the indexes of the backup, so a later one is a write of somebody since: an application's, or the
- * leader's own (e.g. the token of its configuration).
+ * Drops a mismatch if the list was written after the restore, by an application or by the leader (e.g. its configured
+ * token). A restore keeps the indexes of the backup, so a higher index means a later write.
  */
 function unlessWritten(
   check: RestoreCheck,

@@ -21,12 +21,12 @@ import { consulErrors } from './errors';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** A connection with the environment's defaults in it, before any file has been read. */
+/** The connection settings merged with the environment, before any file is read. */
 export interface ConsulTarget {
   name: string;
   address: ConsulAddress;
   tls: boolean;
-  /** For people: no secret in it. */
+  /** Names the cluster in messages. Contains no secret. */
   where: string;
   datacenter: string | undefined;
   token: string | undefined;
@@ -46,12 +46,12 @@ export interface ConsulTarget {
 }
 
 /**
- * Fills what a cluster's entry leaves out from the environment, by the names and the rules of Consul's own tool
- * (hashicorp/consul api/api.go `defaultConfig` and `NewClient`). The entry wins.
+ * Fills in missing settings from the environment, like the Consul CLI (hashicorp/consul api/api.go, `defaultConfig` and
+ * `NewClient`). The configuration takes precedence.
  *
- * The environment describes one cluster, the one at CONSUL_HTTP_ADDR. Its token, its password and its leave not
- * to verify count only for an entry with that address or with none; its TLS files and names also where it
- * names no address at all.
+ * The environment describes only the cluster at CONSUL_HTTP_ADDR. Its token, password and CONSUL_HTTP_SSL_VERIFY apply
+ * only to a cluster with that address or without one. Its TLS files and server name also apply if CONSUL_HTTP_ADDR is
+ * not set.
  *
  * @throws `consul.badConnection`
  */
@@ -62,7 +62,7 @@ export function resolveTarget(cluster: ConnectedCluster, env: Environment): Cons
   const about = environmentIsAbout(address, entry.address, env);
   const envTls = about.tlsFiles ? env : {};
   const envSecrets = about.secrets ? env : {};
-  // A scheme in the entry is explicit; one in the environment only ever adds TLS.
+  // A configured scheme is final. The environment can only turn TLS on.
   const envWantsTls = bool(envSecrets['CONSUL_HTTP_SSL']) ?? false;
   const tls =
     address.kind === 'tcp' &&
@@ -98,7 +98,7 @@ export function resolveTarget(cluster: ConnectedCluster, env: Environment): Cons
     target.caFile = given(envTls['CONSUL_CACERT']);
     target.caPath = given(envTls['CONSUL_CAPATH']);
   }
-  // A certificate and its key come from one place.
+  // Never mix a certificate and a key from different sources.
   if (entry.clientCert === undefined && entry.clientKey === undefined) {
     target.clientCert = given(envTls['CONSUL_CLIENT_CERT']);
     target.clientKey = given(envTls['CONSUL_CLIENT_KEY']);
@@ -113,9 +113,9 @@ export function resolveTarget(cluster: ConnectedCluster, env: Environment): Cons
 }
 
 /**
- * Reads the files that a target names and gives what the HTTP client needs.
+ * Reads the token and TLS files of a target, and returns the settings for the HTTP client.
  *
- * @throws `consul.badConnection` when a file can't be read
+ * @throws `consul.badConnection` if a file can't be read
  */
 export async function openTarget(target: ConsulTarget): Promise<HttpSettings> {
   const token = await readToken(target);
@@ -136,7 +136,7 @@ export async function openTarget(target: ConsulTarget): Promise<HttpSettings> {
   };
 }
 
-/** Warnings that only the merged connection shows, e.g. where the environment turns verifying off. */
+/** Returns warnings about the merged settings, e.g. if the environment disables certificate verification. */
 export function targetWarnings(target: ConsulTarget): string[] {
   const warnings: string[] = [];
   if (target.tls && target.insecureSkipVerify) warnings.push(NOT_VERIFIED);
@@ -173,7 +173,7 @@ async function readTls(target: ConsulTarget): Promise<TlsSettings> {
   const settings: TlsSettings = { rejectUnauthorized: !target.insecureSkipVerify };
   if (target.caFile !== undefined) {
     const ca = await readText(target, target.caFile, 'The CA file');
-    // OpenSSL takes what is none in silence, and trusts nobody.
+    // OpenSSL silently accepts a file without certificates, and then trusts no server.
     if (!ca.includes('-----END CERTIFICATE-----')) {
       throw consulErrors.badConnection({
         message: `The CA file ${target.caFile}, needed for ${target.where}, contains no PEM certificate.`,
@@ -222,7 +222,7 @@ async function readFolder(target: ConsulTarget, folder: string): Promise<string[
   return certificates;
 }
 
-/** Far more than the files with certificates of a system. */
+/** Far more than the CA folder of an operating system contains. */
 const MOST_CA_FILES = 10_000;
 
 const tooMuch = (what: string) =>
@@ -252,7 +252,7 @@ function unreadable(target: ConsulTarget, what: string, path: string, cause: unk
   });
 }
 
-/** As Go's strconv.ParseBool; anything else is as if it were not set. */
+/** Parses like Go's strconv.ParseBool. Other values count as not set. */
 function bool(text: string | undefined): boolean | undefined {
   if (text === undefined) return undefined;
   if (/^(1|t|T|TRUE|true|True)$/.test(text)) return true;

@@ -5,7 +5,7 @@ import { addressProblem, addressText, isLocal, parseAddress, DEFAULT_ADDRESS } f
 import { consulFiles } from './snapshot/format';
 import { shellWord } from '../../text/escape';
 
-/** What *Add Cluster* asks about a Consul. */
+/** The questions of *Add Cluster* for Consul. */
 const consulSetup: readonly SetupQuestion[] = [
   {
     kind: 'text',
@@ -88,7 +88,7 @@ const consulSetup: readonly SetupQuestion[] = [
 const seconds = z.number().positive().max(86_400);
 const path = z.string().min(1);
 
-/** How a Consul cluster is reached: its entry in cluster-backup.jsonc besides the common fields. */
+/** The Consul-specific fields of a cluster in cluster-backup.jsonc. */
 export const consulConnectionSchema = z.object({
   address: z
     .string()
@@ -185,7 +185,7 @@ export const consulConnectionSchema = z.object({
 
 export type ConsulConnection = z.infer<typeof consulConnectionSchema>;
 
-/** HashiCorp Consul, as far as it is known without talking to a cluster. */
+/** The definition of HashiCorp Consul: everything that needs no connection. */
 export const consul: SystemDefinition = {
   id: 'consul',
   title: 'HashiCorp Consul',
@@ -215,7 +215,7 @@ export const consul: SystemDefinition = {
   find: async (env) => (await import('./find')).findConsul(env),
   secretBinding(connection) {
     const { address, insecureSkipVerify } = consulConnectionSchema.parse(connection);
-    // Without an address the person's own environment says where to go; no file can.
+    // Without a configured address, the user's environment decides, which no workspace file can change.
     const where = address === undefined ? 'the address in CONSUL_HTTP_ADDR' : normalised(address);
     return insecureSkipVerify ? `${where} (certificate not verified)` : where;
   },
@@ -248,7 +248,7 @@ function isPlain(address: string): boolean {
   return parsed.tls !== true && !isLocal(parsed);
 }
 
-/** Restores a snapshot with Consul's own tool. */
+/** Returns the steps to restore a snapshot with the Consul CLI. */
 function consulByHand(
   entry: ConsulConnection,
   { plain, env }: Pick<HandRestore, 'plain' | 'env'>,
@@ -283,5 +283,5 @@ function consulByHand(
   ];
 }
 
-/** Asks without showing what is typed: it never stands in a command. */
+/** Prompts without echo, so that the token never appears in a command. */
 const ASK_TOKEN = "read -rsp 'ACL token: ' CONSUL_HTTP_TOKEN && export CONSUL_HTTP_TOKEN";

@@ -1,18 +1,18 @@
-/** What the cluster has in a thing's place; `index` names that very state, 0 that there is nothing. */
+/** The current state of an object in the cluster. `index` is its modify index, or 0 if it does not exist. */
 export interface Live {
   index: number;
   same: boolean;
-  /** How it differs. */
+  /** How it differs from the backup. */
   differences: string[];
-  /** What the person has to know of it. */
+  /** A note for the restore plan. */
   reason?: string;
-  /** Why it can't be put back. */
+  /** Why the object can't be restored. */
   cannot?: string;
-  /** What stood there, where no index names that. */
+  /** The serialized object, to detect changes where the index is not reliable. */
   state?: string;
 }
 
-/** Fields that are others now. Consul tells what is empty in several ways, or not at all. */
+/** Returns the names of the fields that differ. Empty and missing fields are equal, because Consul uses both. */
 export function differingFields(
   before: Readonly<Record<string, unknown>>,
   now: Readonly<Record<string, unknown>>,
@@ -24,7 +24,7 @@ export function differingFields(
     .sort();
 }
 
-/** Without what is empty, its fields in an order of their own. */
+/** Removes empty values recursively, and sorts the fields. */
 export function lean(value: unknown): unknown {
   if (Array.isArray(value)) return value.length === 0 ? undefined : value.map(lean);
   if (typeof value !== 'object' || value === null) return value || undefined;

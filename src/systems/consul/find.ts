@@ -5,16 +5,16 @@ import type { FoundCluster } from '../../core/ports';
 import { addressText, DEFAULT_ADDRESS, originOf, parseAddress } from './address';
 import type { ConsulAddress } from './address';
 
-/** Milliseconds: who is close by answers at once. */
+/** Short, because a nearby agent responds immediately. */
 const PATIENCE = 700;
-/** More than the address of a leader is no answer to the question. */
+/** A valid response contains only the address of the leader. */
 const MOST = 200;
 
 /**
- * The Consul that its own tool would ask: the one that the environment names, else the one at the default address.
- * Nothing is sent but a question that needs no token.
+ * Finds the agent that the Consul CLI would use: at CONSUL_HTTP_ADDR, or else at the default address. Sends one
+ * request, which needs no token.
  *
- * @param answers whether one is there
+ * @param probe checks whether an agent responds at the address
  */
 export async function findConsul(
   env: Readonly<Record<string, string | undefined>>,
@@ -37,7 +37,7 @@ function isThere(address: ConsulAddress, tls: boolean): Promise<boolean> {
   return new Promise((resolve) => {
     const options = { ...socket, signal: AbortSignal.timeout(PATIENCE) };
     const request = tls
-      ? // Whom to trust is asked later: no secret goes there yet.
+      ? // The CA is chosen later in the setup, and this request contains no secret.
         getOverTls(url, { ...options, rejectUnauthorized: false })
       : get(url, options);
     request.on('error', () => resolve(false));

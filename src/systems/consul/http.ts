@@ -20,15 +20,14 @@ const COMMA = 0x2c;
 const OPEN = [0x5b, 0x7b];
 const CLOSE = [0x5d, 0x7d];
 const NULL = 'null';
-/** Bytes of a list that is only counted: the names of some ten million keys. */
+/** The limit for a list that is only counted: about ten million key names. */
 const LONGEST_LIST = 1024 ** 3;
 
 /**
- * Counts the items of a JSON array or the members of a JSON object as its bytes pass by: a list of a million keys
- * needs no memory. `null` counts as an empty list.
+ * Counts the items of a streamed JSON array or object in constant memory. `null` counts as an empty list.
  *
- * @returns undefined when it is neither, or does not end where it should
- * @throws what made the stream fail
+ * @returns undefined for other JSON, or if the input is incomplete or has trailing data
+ * @throws the error of the stream
  */
 export async function countItems(stream: Readable): Promise<number | undefined> {
   let depth = 0;
@@ -46,7 +45,7 @@ export async function countItems(stream: Readable): Promise<number | undefined> 
         continue;
       }
       if (inString) {
-        // Most of a list is text, and a search passes it many times faster than this loop.
+        // Most of a list is strings, and `indexOf` skips them many times faster than this loop.
         const quote = chunk.indexOf(QUOTE, at);
         const end = quote < 0 ? chunk.length : quote;
         if (quote < 0) escaped = endsInEscape(chunk, at, end);
@@ -86,30 +85,29 @@ function endsInEscape(bytes: Uint8Array, start: number, end: number): boolean {
   return (end - first) % 2 === 1;
 }
 
-/** What is asked of Consul, in a few words for messages: "back up", "list the tokens". */
 interface Question {
   signal: AbortSignal;
-  /** For the message when it fails, e.g. `make a snapshot`. */
+  /** For error messages, e.g. `make a snapshot`. */
   purpose: string;
-  /** The ACL rule this needs, as one writes it in a policy. */
+  /** The required ACL rule, in policy syntax. */
   needs?: string;
   query?: Record<string, string | undefined>;
   accept?: readonly number[];
   headersTimeout?: number;
-  /** How it is written; PUT when left out. */
+  /** The method for writes. The default is PUT. */
   method?: 'POST';
 }
 
-/** How many items a list has, and what Consul says about the list. */
+/** The length of a list, and the metadata in its response headers. */
 export interface ListCount {
   count: number;
-  /** X-Consul-Index: when something of this list was last written. */
+  /** X-Consul-Index: the index of the last write to this list. */
   index: number | undefined;
-  /** Consul says that the token may not see all of it. */
+  /** Consul reports that ACLs removed items from the list. */
   filtered: boolean;
 }
 
-/** Talks to one Consul: its headers, its datacenter, its errors. */
+/** The HTTP client for one Consul. It adds the headers and the datacenter, and translates errors. */
 export class ConsulClient {
   readonly #http: HttpClient;
   readonly #secrets: string[];
@@ -122,7 +120,7 @@ export class ConsulClient {
     this.#http = new HttpClient(settings);
   }
 
-  /** Asks for JSON and parses it. @throws `consul.*`, `http.*` */
+  /** Gets and validates JSON. @throws `consul.*`, `http.*` */
   async json<T extends z.ZodType>(
     path: string,
     schema: T,
@@ -131,7 +129,7 @@ export class ConsulClient {
     return (await this.list(path, schema, question)).items;
   }
 
-  /** As `json`, and whether Consul says that the token may not see all of it. */
+  /** Like `json`, but also returns whether ACLs filtered the result. */
   async list<T extends z.ZodType>(
     path: string,
     schema: T,
@@ -167,18 +165,20 @@ export class ConsulClient {
     };
   }
 
-  /** Asks for a stream. Repeats the question, never a part of the answer. @throws `consul.*`, `http.*` */
+  /**
+   * Gets a response as a stream. Retries the request, but never once the body has started. @throws `consul.*`, `http.*`
+   */
   stream(path: string, question: Question): Promise<HttpReply> {
     return this.#tell(question, () => this.#http.get(this.#request(path, question)));
   }
 
-  /** A small answer as it is; that there is nothing (404) is one, too. @throws `consul.*`, `http.*` */
+  /** Gets a small response as text. Status 404 is not an error. @throws `consul.*`, `http.*` */
   ask(path: string, question: Question): Promise<{ status: number; text: string }> {
     const request = this.#request(path, { accept: [404], ...question });
     return this.#tell(question, () => this.#http.getText(request));
   }
 
-  /** Writes once, never again by itself. @throws `consul.*`, `http.*` */
+  /** Sends a write, without retries. @throws `consul.*`, `http.*` */
   write(path: string, body: Buffer, question: Question): Promise<{ status: number; text: string }> {
     const sent = {
       body: Readable.from([body]),
@@ -192,9 +192,9 @@ export class ConsulClient {
   }
 
   /**
-   * Sends a snapshot once.
+   * Uploads a snapshot, without retries.
    *
-   * @throws HttpStatusError, `http.*`, what made the stream fail
+   * @throws HttpStatusError, `http.*`, or the error of the stream
    */
   async sendSnapshot(upload: Pick<HttpUpload, 'body' | 'size' | 'told' | 'signal'>): Promise<void> {
     await this.#http.put({
@@ -210,7 +210,7 @@ export class ConsulClient {
     return this.#http.close();
   }
 
-  /** A failure status in Consul's own words (a plain text), as one of our errors. */
+  /** Converts an error status and Consul's plain-text message into a `consul.*` error. */
   explain(failure: HttpStatusError, purpose: string, needs?: string): ClusterBackupError {
     const { where } = this.target;
     const said = this.words(failure);
@@ -232,7 +232,8 @@ export class ConsulClient {
       const message = `${where} has no route to datacenter "${this.target.datacenter ?? ''}".`;
       return consulErrors.wrongDatacenter({ message, ...cause });
     }
-    // The leader refuses with 503 what no other server can do (agent/consul/rate/handler.go, ErrRetryLater).
+    // The leader uses 503 for rate-limited requests that no other server can handle (agent/consul/rate/handler.go,
+    // ErrRetryLater).
     if (failure.status === 429 || /rate limit exceeded/i.test(said)) {
       const message = `${where} has reached its request limit and did not ${purpose} (${said}).`;
       return consulErrors.rateLimited({ message, ...cause });
@@ -260,7 +261,7 @@ export class ConsulClient {
     return consulErrors.serverError({ message, ...cause });
   }
 
-  /** What the server said, short, on one line, without our secrets; never a page of HTML. */
+  /** Returns the server's message as one short line, without secrets or HTML. */
   words(failure: HttpStatusError): string {
     const text = /^\s*</.test(failure.text) ? 'a page of HTML' : failure.text;
     const line = text.replace(/\s+/g, ' ').trim().slice(0, 300);
@@ -296,14 +297,11 @@ function isFiltered(headers: HttpReply['headers']): boolean {
   return headers['x-consul-results-filtered-by-acls'] === 'true';
 }
 
-/** No leader, or one that is gone and not yet replaced: servers then pass on what they could not pass on. */
+/** Matches errors for a missing leader, including failures to forward a request to a leader that is gone. */
 const NO_LEADER =
   /No cluster leader|dial tcp|rpc error getting client|leadership lost|not the leader|not ready to serve consistent reads/i;
 
-/**
- * The answer, or undefined where the cluster does not give it to this token or does not have it.
- * Anything else that fails still fails.
- */
+/** Returns the response, or undefined if the cluster denies it or can't provide it. Other errors are rethrown. */
 export async function unlessDenied<T>(
   answer: Promise<T>,
   denied?: (error: ClusterBackupError) => void,

@@ -10,19 +10,19 @@ const intentionSchema = z.looseObject({ ModifyIndex: z.number(), ID: z.string().
 const intentionsSchema = z.array(intentionSchema).nullable();
 type Intention = z.infer<typeof intentionSchema>;
 
-/** What the cluster has in an intention's place. */
+/** The intention in the cluster with the same source and destination, if any. */
 interface Place {
   now: Intention | undefined;
-  /** It can be written by its name only. */
+  /** The intention can be written only by name, not by ID. */
   byName: boolean;
 }
 
 /**
- * Intentions, which know no check-and-set: they are looked at just before they are written.
+ * Restores intentions. They have no check-and-set, so each is read again just before it is written.
  *
- * From Consul 1.9 on they stand in configuration entries of kind `service-intentions`, one for each destination. Those that
- * came from before have kept their ids there, until the entry is edited otherwise: then none of it has one any more, and it
- * takes only what is written by name (agent/consul/state/intention.go, checkLegacyIntentionApplyAllowed).
+ * Since Consul 1.9 they are stored in one `service-intentions` configuration entry for each destination. Migrated
+ * intentions keep their IDs until the entry is edited in another way. After that, the entry has no IDs and accepts only
+ * writes by name (agent/consul/state/intention.go, checkLegacyIntentionApplyAllowed).
  */
 export class Intentions {
   constructor(private readonly client: ConsulClient) {}
@@ -45,16 +45,17 @@ export class Intentions {
     return { index: now.ModifyIndex, same: differences.length === 0, differences, ...told };
   }
 
-  /** @returns false where it is not what it was when it was planned */
+  /** @returns false if the intention has changed since the plan */
   async write(wanted: Json, { state }: Live, signal: AbortSignal): Promise<boolean> {
     const place = await this.#place(wanted, signal);
-    // Not by its index: that is the entry's, and another intention may have been written into it.
+    // Compare the content, not the index: all intentions of an entry share one index.
     if (place === undefined || stateOf(place.now) !== state) return false;
     const { now, byName } = place;
     const question = { purpose: 'write it', needs: 'intentions = "write"', signal };
     const body = Buffer.from(JSON.stringify(said(wanted, byName)));
     if (byName) {
-      // Without its namespace a name means the token's own (agent/intentions_endpoint.go, parseIntentionStringComponent).
+      // A name without a namespace would use the token's namespace (agent/intentions_endpoint.go,
+      // parseIntentionStringComponent).
       const [source, destination] = ENDS.map(
         (end) => `${scopeOf(wanted, `${end}NS`)}/${String(wanted[`${end}Name`])}`,
       );
@@ -63,15 +64,16 @@ export class Intentions {
         query: { source, destination },
       });
     } else if (now === undefined) {
-      // Refused where there is one meanwhile.
+      // Consul rejects this if the intention was created in the meantime.
       await this.client.write(PATH, body, { ...question, method: 'POST' });
     } else await this.client.write(`${PATH}/${now.ID ?? ''}`, body, question);
     return true;
   }
 
-  /** Undefined where the cluster does not know namespaces, and the intention has one. */
+  /** Returns undefined if the intention has a namespace and the cluster does not support namespaces. */
   async #place(wanted: Json, signal: AbortSignal): Promise<Place | undefined> {
-    // Enterprise lists one namespace otherwise. Others refuse the parameter (agent/http_ce.go, parseEntMeta).
+    // Without `ns=*`, Enterprise lists only one namespace. Other editions reject the parameter (agent/http_ce.go,
+    // parseEntMeta).
     const isScoped = ENDS.some((end) => scopeOf(wanted, `${end}NS`) !== DEFAULT);
     const { status, text } = await this.client.ask(PATH, {
       ...{ purpose: 'list the intentions', needs: 'intentions = "read"', signal },
@@ -88,20 +90,19 @@ export class Intentions {
 const ENDS = ['Source', 'Destination'] as const;
 const DEFAULT = 'default';
 
-/** A namespace or partition; which one is meant by none at all. */
+/** Returns the namespace or partition in a field, or `default` if it is empty. */
 function scopeOf(intention: Json, field: string): string {
   const name = intention[field];
   return typeof name === 'string' && name !== '' ? name : DEFAULT;
 }
 
-/** Whose connections it is about: a service of this cluster, or one of a peer or a sameness group. */
+/** Identifies the source: a service of this cluster, of a peer or of a sameness group. */
 function sourceOf(intention: Json): string {
   const { SourceName, SourcePeer = '', SourceSamenessGroup = '' } = intention;
   const scopes = ['SourcePartition', 'SourceNS'].map((field) => scopeOf(intention, field));
   return JSON.stringify([...scopes, SourceName, SourcePeer, SourceSamenessGroup]);
 }
 
-/** Both have one destination. */
 function isBeside(one: Json, other: Json): boolean {
   return (
     one['DestinationName'] === other['DestinationName'] &&
@@ -111,7 +112,7 @@ function isBeside(one: Json, other: Json): boolean {
   );
 }
 
-/** What a person says of one; the rest is Consul's own. By name it takes no metadata: that is the whole entry's. */
+/** Returns the fields that users set. Writes by name accept no metadata, which belongs to the whole entry. */
 function said(intention: Json, byName: boolean): Record<string, unknown> {
   const names = ['SourceName', 'SourceNS', 'DestinationName', 'DestinationNS'];
   const fields = [
@@ -131,10 +132,10 @@ function stateOf(now: Intention | undefined): string {
 }
 
 /**
- * An entry of intentions as Consul takes it: ids, times and metadata from before 1.9 are in it for the older API alone
- * (agent/structs/config_entry_intentions.go, normalize and validate).
+ * Removes the legacy IDs, times and metadata from a `service-intentions` entry. Consul accepts them only through the
+ * API from before 1.9 (agent/structs/config_entry_intentions.go, normalize and validate).
  *
- * @returns `cut`: what the person has to know of it
+ * @returns `cut`: a note for the plan if metadata is dropped
  */
 export function entryOf(entry: Json): { entry: Json; cut?: string } {
   const { Sources } = entry;

@@ -7,7 +7,7 @@ import { unlessDenied } from './http';
 import type { ConsulClient, ListCount } from './http';
 import { servicesSchema, tokenSelfSchema } from './wire';
 
-/** Policies that see everything: global-management, and since 1.16 builtin/global-read-only. */
+/** Policies that can read everything: global-management, and since 1.16 builtin/global-read-only. */
 const SEES_ALL = new Set([
   '00000000-0000-0000-0000-000000000001',
   '00000000-0000-0000-0000-000000000002',
@@ -21,19 +21,19 @@ const LISTS = [
   { name: 'Check', path: '/v1/health/state/any' },
   { name: 'Session', path: '/v1/session/list' },
   { name: 'PreparedQuery', path: '/v1/query' },
-  // Refused as a whole to a token that may not see them, never cut down.
+  // These lists are never filtered: a token gets all of a list or is denied.
   { name: 'ACLToken', path: '/v1/acl/tokens', whole: true },
   { name: 'ACLPolicy', path: '/v1/acl/policies', whole: true },
   { name: 'ACLRole', path: '/v1/acl/roles', whole: true },
   { name: 'ACLBindingRule', path: '/v1/acl/binding-rules', whole: true },
   { name: 'ACLAuthMethod', path: '/v1/acl/auth-methods', whole: true },
-  // From 1.9 on they are configuration entries.
+  // Since 1.9, intentions are configuration entries.
   { name: 'Intention', path: '/v1/connect/intentions', until: [1, 9] },
 ] as const;
 
 /**
- * Kinds of configuration entries: nothing lists all of them at once (hashicorp/consul agent/structs/config_entry.go,
- * AllConfigEntryKinds, as of 2.1).
+ * No endpoint lists all configuration entries, so each kind is requested (hashicorp/consul
+ * agent/structs/config_entry.go, AllConfigEntryKinds, as of 2.1).
  */
 const CONFIG_KINDS = [
   'service-defaults',
@@ -61,21 +61,20 @@ const KINDS_KNOWN_BEFORE = [2, 2] as const;
 
 type Query = Record<string, string | undefined>;
 
-/** What was counted, and when it was last written (X-Consul-Index), where the list says. */
+/** By record type: the count, and the index of the last write (X-Consul-Index) if Consul reports it. */
 export type Counts = Record<string, { count: number; index: number | undefined }>;
 
-/** How the token at hand sees the cluster. */
+/** What the current token can see. */
 export interface TokenView {
-  /** Undefined where there is no token or no such token. */
+  /** Undefined without a valid token. */
   accessor: string | undefined;
-  /** ACLs are on, and this token is not one that the cluster knows. */
+  /** ACLs are enabled, and the cluster does not accept this token. */
   refused: boolean;
   aclEnabled: boolean;
-  /** Nothing is filtered out of its lists. */
+  /** ACLs filter none of the lists for this token. */
   seesAll: boolean;
 }
 
-/** What Consul says about the token in use. */
 export async function readTokenView(
   client: ConsulClient,
   signal: AbortSignal,
@@ -104,7 +103,10 @@ export async function readTokenView(
   };
 }
 
-/** Tells whether a list is all there is: Consul says when it cut one down since 1.12, and to named tokens only. */
+/**
+ * Returns a test for whether a list is complete. Consul reports filtering only since 1.12, and not for the anonymous
+ * token.
+ */
 export function trustIn(
   view: TokenView,
   version: string | undefined,
@@ -114,11 +116,10 @@ export function trustIn(
 }
 
 /**
- * Counts what a cluster holds, by the names of the record types of its snapshots. Consul leaves out of most lists what
- * a token may not see without saying so (since 1.11 it says so to named tokens), so a kind that may be cut down is not
- * counted at all.
+ * Counts the objects of a cluster by snapshot record type. Consul silently omits from most lists what the token may not
+ * see (since 1.11 it reports this, except for the anonymous token), so types that may be incomplete are not counted.
  *
- * @param status of the cluster: without a leader, any server is asked for what it has
+ * @param status without a leader, stale reads are used
  */
 export async function countAll(
   client: ConsulClient,
@@ -130,7 +131,7 @@ export async function countAll(
   const view = await readTokenView(client, signal, anyServer);
   const trusted = trustIn(view, version);
   const counts: Counts = {};
-  // Lists of Enterprise are those of one namespace; its snapshots hold all.
+  // Enterprise lists cover one namespace, but its snapshots contain all namespaces.
   const partial = /[+-]ent\b/.test(version ?? '');
   const lists = partial ? LISTS.filter(({ name }) => name === 'Node') : LISTS;
   for (const { name, path, ...more } of lists) {
@@ -153,7 +154,7 @@ export async function countAll(
   return counts;
 }
 
-/** @param index last index of the leader's log, where known */
+/** @param index the last index of the leader's log, if known */
 export function toInventory(counts: Counts, index: number | undefined): Inventory {
   const numbers = Object.entries(counts).map(([name, { count }]) => [name, count]);
   return { counts: Object.fromEntries(numbers) as Record<string, number>, ...defined({ index }) };
@@ -175,7 +176,7 @@ async function countConfigEntries(
     if (list !== undefined) add(total, list);
   };
   await mapLimited(CONFIG_KINDS, PARALLEL, ask);
-  // An older Consul does not know every kind, so it has none of it.
+  // An older Consul rejects newer kinds, and has no entries of them.
   return refusals.every((said) => /invalid config entry kind/i.test(said)) ? total : undefined;
 }
 
@@ -185,7 +186,7 @@ function add(total: ListCount, { count, index, filtered }: ListCount): void {
   total.filtered ||= filtered;
 }
 
-/** No documented list has the instances of all services, so each service is asked for. */
+/** No documented endpoint lists the instances of all services, so each service is requested. */
 async function countInstances(
   client: ConsulClient,
   signal: AbortSignal,
@@ -209,7 +210,7 @@ function atLeast(version: string | undefined, major: number, minor: number): boo
   return ownMajor > major || (ownMajor === major && ownMinor >= minor);
 }
 
-/** @throws `consul.restoreUnchecked` when ACLs are on and the token in use is no longer one */
+/** @throws `consul.restoreUnchecked` if ACLs are enabled and the token is no longer valid */
 export function requireKnownToken(view: TokenView, client: ConsulClient): void {
   if (!view.refused) return;
   throw consulErrors.restoreUnchecked({

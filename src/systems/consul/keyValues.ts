@@ -6,7 +6,7 @@ import { fieldTable, KVS, type RecordSink } from './snapshot/recordTypes';
 import type { ConsulClient } from './http';
 import { keyValuesSchema } from './wire';
 
-/** Bytes of keys with their values: reading so much once more costs neither us nor the leader anything to speak of. */
+/** Up to this size, reading all keys and values again puts no noticeable load on the leader or this process. */
 const MOST_KEYS = 16 * 1024 * 1024;
 const MOST_RECORDS = 64 * 1024 * 1024;
 const KEY = 1;
@@ -15,14 +15,14 @@ const FIELDS = fieldTable({ Key: KEY, Value: VALUE });
 const NOTHING = Buffer.alloc(0);
 
 /**
- * Remembers the keys and values of a small snapshot while it is sent, to compare them with what the cluster holds
- * afterwards. Kept as digests, in memory only.
+ * Collects digests of the keys and values of a small snapshot during the upload, to compare them with the cluster
+ * afterwards. The digests stay in memory.
  */
 export class KeyValues {
   private readonly digests = new Set<string>();
   private whole = false;
 
-  /** Undefined for a snapshot whose keys are too many, or that has none. */
+  /** Returns undefined if the snapshot is too large or has no keys. */
   static of({ stats, totalSize }: SnapshotReport): KeyValues | undefined {
     const bytes = stats.find(({ name }) => name === 'KVS')?.sum ?? 0;
     return bytes > 0 && bytes <= MOST_KEYS && totalSize <= MOST_RECORDS
@@ -30,12 +30,15 @@ export class KeyValues {
       : undefined;
   }
 
-  /** The same bytes, read on their way. What can't be read is not compared, and is sent all the same. */
+  /**
+   * Passes the snapshot through while collecting digests. A snapshot that can't be parsed is still sent, but not
+   * compared.
+   */
   readOnItsWay(snapshot: Readable): Readable {
     return Readable.from(this.passing(snapshot), { objectMode: false });
   }
 
-  /** Asks for all keys. Undefined where the snapshot was not read to its end. */
+  /** Compares the digests with all keys of the cluster. Returns undefined if the snapshot was not read completely. */
   async compare(client: ConsulClient, signal: AbortSignal): Promise<RestoreCheck | undefined> {
     if (!this.whole) return undefined;
     const purpose = 'show its keys';
@@ -85,7 +88,7 @@ export class KeyValues {
   }
 }
 
-/** Bytes of a key that are no UTF-8 are replaced in JSON, by Go in another number than by us. */
+/** JSON replaces invalid UTF-8 in keys, and Go and Node use different numbers of replacement characters. */
 function digest(key: string, value: Buffer): string {
   const name = key.replace(/\uFFFD+/g, '\uFFFD');
   const hash = createHash('sha256')

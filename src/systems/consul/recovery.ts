@@ -20,7 +20,7 @@ const membersSchema = z.array(
 );
 const ALIVE = 1;
 
-/** A server that still runs, as `raft/peers.json` names it. */
+/** A running server, with the fields that `raft/peers.json` needs. */
 interface Remaining {
   name: string;
   id: string;
@@ -28,11 +28,11 @@ interface Remaining {
 }
 
 /**
- * The way back from lost quorum. The remaining servers are told that they are the only ones by the file `raft/peers.json`, which
- * Consul reads once at its start. All steps are done on the servers themselves.
+ * Returns the steps to recover a lost quorum. The user runs them on the servers: `raft/peers.json`, which Consul reads
+ * once at startup, makes the remaining servers the only members.
  *
- * @param cluster its name in the configuration
- * @throws `core.unsupported` where there is a leader
+ * @param cluster the name in the configuration
+ * @throws `core.unsupported` if the cluster has a leader
  */
 export async function readRecovery(
   client: ConsulClient,

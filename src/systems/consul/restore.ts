@@ -18,9 +18,12 @@ import { trustIn, type TokenView } from './inventory';
 import { listOf } from './snapshot/report';
 import { nodesSchema, servicesSchema, sessionsSchema } from './wire';
 
-/** What is in a running cluster, as far as a snapshot brings back something that meets it; undefined: not seen whole. */
+/**
+ * Objects in the cluster that restored objects may conflict with. A field is undefined if its complete list was not
+ * read.
+ */
 export interface LiveView {
-  /** Ids by name. */
+  /** Node IDs by name. */
   nodes?: ReadonlyMap<string, string> | undefined;
   sessions?: ReadonlySet<string> | undefined;
   services?: ReadonlySet<string> | undefined;
@@ -31,7 +34,7 @@ interface Question {
   query: Record<string, string>;
 }
 
-/** Asks the cluster for its nodes, sessions and services, where the snapshot has such that could meet them. */
+/** Reads the nodes, sessions and services of the cluster, each only if the snapshot could conflict with them. */
 export async function readLiveView(
   client: ConsulClient,
   { facts }: SnapshotReport,
@@ -62,20 +65,23 @@ export async function readLiveView(
   };
 }
 
-/** The plan's lines on what comes back and can't stay, or stands in the way. Titles hold no name: they are compared. */
+/**
+ * Returns plan items for restored objects that will disappear again or cause conflicts. Titles contain no names,
+ * because plans are compared by title.
+ */
 export function returningItems(content: SnapshotReport, live: LiveView): RestorePlanItem[] {
   return [...nodeNames(content, live), ...locks(content, live), ...services(content, live)];
 }
 
-/** Services that the snapshot has of agents, and that no agent has any more. */
+/** Returns the agent services in the snapshot that are no longer registered. */
 export function leavingServices({ facts }: SnapshotReport, { services }: LiveView): string[] {
   if (services === undefined) return [];
   return listOf(facts, 'agentServices').filter((name) => !services.has(name));
 }
 
 /**
- * Consul keeps a node's name for the id that it is registered with, as long as that one counts as alive
- * (hashicorp/consul agent/consul/state/catalog.go, ensureNoNodeWithSimilarNameTxn; consul-k8s#1576).
+ * Consul reserves a node name for its registered ID while that node counts as alive (hashicorp/consul
+ * agent/consul/state/catalog.go, ensureNoNodeWithSimilarNameTxn; consul-k8s#1576).
  */
 function* nodeNames({ facts }: SnapshotReport, { nodes }: LiveView): Iterable<RestorePlanItem> {
   const taken = listOf(facts, 'nodeIds').flatMap((entry) => {
@@ -96,7 +102,7 @@ function* nodeNames({ facts }: SnapshotReport, { nodes }: LiveView): Iterable<Re
   );
 }
 
-/** A session without a time to live ends with its node or by hand only, so a lock of it comes back for good. */
+/** A session without a TTL ends only with its node or by hand, so its restored locks never expire. */
 function* locks({ facts }: SnapshotReport, { sessions }: LiveView): Iterable<RestorePlanItem> {
   if (sessions === undefined) return;
   const held = listOf(facts, 'endlessLocks')
@@ -125,25 +131,26 @@ function* services(content: SnapshotReport, live: LiveView): Iterable<RestorePla
   );
 }
 
-/** `<id> <name>`: only the name may hold blanks. */
+/** Splits `<id> <name>`. Only the name may contain spaces. */
 function pairOf(entry: string): [id: string, name: string] {
   const at = entry.indexOf(' ');
   return [entry.slice(0, at), entry.slice(at + 1)];
 }
 
-/** What Consul says when it refused the archive before it touched anything (snapshot/snapshot.go `Read`). */
+/** Matches errors for a snapshot that Consul rejected before changing anything (snapshot/snapshot.go `Read`). */
 const NOT_TOUCHED =
   /failed to decompress|failed to read snapshot|failed checking integrity|unexpected file|hash check|unread uncompressed|temp snapshot|stale not allowed/i;
 
-/** What it says when no leader was there to begin; a leadership lost on the way is another thing. */
+/** Matches errors for a restore that found no leader to start with, unlike a leader lost during the restore. */
 const NOT_BEGUN = /No cluster leader|dial tcp|rpc error getting client/i;
 
 /**
- * Hands a snapshot to the cluster: one `PUT /v1/snapshot`, never a second. The leader reads all of it, then replaces
- * what the cluster holds (hashicorp/consul agent/consul/snapshot_endpoint.go).
+ * Uploads a snapshot with `PUT /v1/snapshot`, without retries. The leader reads all of it, then replaces the cluster
+ * state (hashicorp/consul agent/consul/snapshot_endpoint.go).
  *
- * @throws what made `stream` fail; `consul.restoreRejected` and `consul.restoreNotSent`: nothing was replaced;
- *   `consul.restoreUnconfirmed`: it may have been; `consul.denied`, `consul.noLeader`, `http.*` before it began
+ * @throws the error of `stream`; `consul.restoreRejected` or `consul.restoreNotSent` if nothing was replaced;
+ *   `consul.restoreUnconfirmed` if the result is unknown; `consul.denied`, `consul.noLeader` or `http.*` before the
+ *   restore started
  */
 export async function sendRestore(
   client: ConsulClient,
@@ -171,7 +178,7 @@ export async function sendRestore(
 }
 
 interface Circumstances {
-  /** The whole snapshot had been given to the connection. */
+  /** The whole snapshot was written to the connection. */
   handedOver: boolean;
   sent: number;
   signal: AbortSignal;

@@ -10,13 +10,13 @@ import { readLiveView, returningItems, type LiveView } from './restore';
 import { readSettledStatus, type ConsulStatus } from './status';
 import { caRootsSchema } from './wire';
 
-/** The CA of the service mesh as a running cluster shows it. */
+/** The service mesh CA of a running cluster. */
 export interface CaView {
   clusterId: string;
   activeRoot: string;
 }
 
-/** What a plan looks at in the cluster. */
+/** The cluster state that a restore plan is based on. */
 export interface Target {
   status: ConsulStatus;
   token: TokenView;
@@ -24,7 +24,7 @@ export interface Target {
   live: LiveView;
 }
 
-/** Asks the cluster what a plan needs to know. Changes nothing. */
+/** Reads the cluster state for a plan. Changes nothing. */
 export async function readTarget(
   client: ConsulClient,
   content: SnapshotReport,
@@ -45,7 +45,6 @@ export async function readTarget(
   return { status, token, ca, live };
 }
 
-/** The lines of the plan: what a person has to know. */
 export function planItems(
   content: SnapshotReport,
   { status, token, ca, live }: Target,

@@ -12,14 +12,14 @@ import { consulErrors } from './errors';
 import { startContainer } from './scratchContainer';
 
 const HOST = '127.0.0.1';
-/** Milliseconds for asking once whether it is ready. */
+/** The timeout of one readiness check. */
 const PATIENCE = 5000;
-/** Its own node, and what agents elsewhere have to confirm. */
+/** Kinds that change without a write: the server's own node, and whatever other agents must confirm. */
 const MOVING = ['node', 'service', 'check', 'session', 'coordinate'];
 
 /**
- * A server of our own, from the `consul` on PATH or else from its image: it listens on the loopback address only, joins
- * nobody, and is gone with its folder. ACLs are off in it, so that no token of the backup is needed.
+ * Starts a temporary server from `consul` on PATH, or else from its image. It listens only on the loopback address,
+ * joins no cluster, and stores everything in its folder. ACLs are disabled, so no token of the backup is needed.
  */
 export const startScratch: StartScratch = async (options, context) => {
   const { env, report, version } = options;
@@ -68,13 +68,13 @@ async function startFromPath(
   const whole = { ...settings, data_dir: data, client_addr: HOST, ports };
   await writeFile(file, JSON.stringify(whole), { mode: 0o600 });
   const { PATH = '', HOME = '', SystemRoot = '' } = env;
-  // No setting of the environment leads it, or what asks it, anywhere else.
+  // Pass a minimal environment, so that no variable redirects the server.
   const own = { PATH, HOME, SystemRoot };
   const program = startProgram(folder, 'consul', ['agent', `-config-file=${file}`], own);
   return { ...program, address: `http://${HOST}:${http}` };
 }
 
-/** A server that leads itself, and reaches nobody whom the backup names. */
+/** Configures a single server that contacts none of the hosts in the backup. */
 function settingsOf(name: string, { facts, counts }: SnapshotReport): Record<string, unknown> {
   const { datacenter } = facts;
   return {
@@ -85,18 +85,18 @@ function settingsOf(name: string, { facts, counts }: SnapshotReport): Record<str
     bind_addr: HOST,
     advertise_addr: HOST,
     disable_update_check: true,
-    // It leads alone, and need not wait for others.
+    // A single server need not wait for others in an election.
     performance: { raft_multiplier: 1 },
     log_level: 'warn',
     leave_on_terminate: false,
-    // A leader asks the certificate authority that the backup names, and calls the clusters that it is a peer of
-    // (hashicorp/consul agent/consul/leader.go, establishLeadership). Servers before 1.13 don't know the word.
+    // Otherwise the leader contacts the CA and the peered clusters of the backup (hashicorp/consul
+    // agent/consul/leader.go, establishLeadership). Servers before 1.13 do not support the `peering` setting.
     connect: { enabled: false },
     ...((counts['Peering'] ?? 0) > 0 && { peering: { enabled: false } }),
   };
 }
 
-/** Whether the very server that was started answers there, and leads. */
+/** Whether the server with this node name responds at the address and has a leader. */
 export async function isLed(address: string, name: string, signal: AbortSignal): Promise<boolean> {
   const http = new HttpClient({
     origin: address,
@@ -116,7 +116,7 @@ export async function isLed(address: string, name: string, signal: AbortSignal):
   }
 }
 
-/** Held all at once, so that they are different ones. */
+/** Opens all ports at the same time, so that they differ. */
 async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, HOST));
   await Promise.all(servers.map((server) => once(server, 'listening')));

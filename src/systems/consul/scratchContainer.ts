@@ -18,11 +18,11 @@ const HTTP = 8500;
 const PORT = `${HTTP}/tcp`;
 const DATA = '/tmp/consul';
 const NO_PROGRAM = 'A rehearsal needs a temporary Consul, but there is no "consul" on PATH';
-/** Milliseconds for what must be done also after a cancel. */
+/** The timeout of requests that must finish even after a cancellation. */
 const MUST = 30_000;
-/** The first whose image lies with its maker alone (github.com/hashicorp/consul/issues/17973). */
+/** The first version that is published only as hashicorp/consul (github.com/hashicorp/consul/issues/17973). */
 const OWN_REPOSITORY = '1.16';
-/** What the maker's images say of themselves (hashicorp/consul Dockerfile). */
+/** The version label of the official images (hashicorp/consul Dockerfile). */
 const VERSION_LABEL = 'org.opencontainers.image.version';
 
 const startedSchema = z.looseObject({
@@ -31,17 +31,17 @@ const startedSchema = z.looseObject({
   }),
 });
 
-/** An image by its name, and the version of the Consul in it: `1.20`. */
+/** An image name and its Consul version, e.g. `1.20`. */
 interface Image {
   name: string;
   version: string;
 }
 
 /**
- * Starts a server from an image that this machine's own Docker engine has; none is pulled. Its port is open on the
- * loopback address only. The container goes with whoever started it, however that ends.
+ * Starts a server from an image of the local Docker engine, without pulling. Its port is published only on the loopback
+ * address. The container is removed when this process ends, even by a crash.
  *
- * @param version of the Consul that the backup is of
+ * @param version the Consul version of the backup
  * @throws `consul.noScratch`, `docker.*`
  */
 export async function startContainer(
@@ -76,7 +76,7 @@ export async function startContainer(
           },
         },
         purpose: 'create a container for a rehearsal',
-        // Not cut short: what it made would not be known.
+        // Not cancellable, because the ID of the new container would be lost.
         signal: AbortSignal.timeout(MUST),
       },
       createdSchema,
@@ -84,7 +84,7 @@ export async function startContainer(
     const path = `/containers/${Id}`;
     const stop = async (): Promise<void> => {
       await remove(engine, path, { force: true, v: true }).catch((error: unknown) => {
-        // It is going already.
+        // The container is already being removed.
         if (!isStatus(error, 409)) throw error;
       });
       const late = AbortSignal.timeout(MUST);
@@ -114,7 +114,7 @@ export async function startContainer(
   }
 }
 
-/** Holds its input open, which keeps it alive, and hears what it says. */
+/** Keeps the container's stdin open, which keeps it running, and collects its output. */
 async function held(engine: DockerEngine, path: string): Promise<ScratchProgram['ended']> {
   const connection = await engine.attach(`${path}/attach`, {
     query: { stream: true, stdin: true, stdout: true, stderr: true },
@@ -132,7 +132,7 @@ async function held(engine: DockerEngine, path: string): Promise<ScratchProgram[
   return () => (isOver ? { words: lastWords(said), isMissing: false } : undefined);
 }
 
-/** The engine of Docker's own command, where it is one of this machine: a far one is never asked for anything. */
+/** Connects to the default engine of the Docker CLI if it is local. A remote engine is never contacted. */
 async function ownEngine(env: Environment, signal: AbortSignal): Promise<DockerEngine> {
   const none = (why: string) =>
     consulErrors.noScratch({
@@ -157,7 +157,7 @@ async function ownEngine(env: Environment, signal: AbortSignal): Promise<DockerE
   }
 }
 
-/** The oldest that is not older than the backup's. */
+/** Returns the oldest image that is at least as new as the backup's version. */
 async function imageFor(
   engine: DockerEngine,
   version: string | undefined,
@@ -186,14 +186,14 @@ async function imageFor(
   });
 }
 
-/** Where the maker has it. */
+/** Returns the name of the official image for a version. */
 function imageOf(version: string | undefined): string {
   const [patch] = /^\d+\.\d+\.\d+/.exec(version ?? '') ?? [];
   if (patch === undefined) return 'hashicorp/consul';
   return order(patch, OWN_REPOSITORY) < 0 ? `consul:${patch}` : `hashicorp/consul:${patch}`;
 }
 
-/** `1.20` of `1.20.1+ent`: patches read each other's snapshots. */
+/** Returns `1.20` for `1.20.1+ent`. Patch releases can read each other's snapshots. */
 function minorOf(version: string | undefined): string | undefined {
   return /^v?(\d+\.\d+)/.exec(version ?? '')?.[1];
 }

@@ -20,7 +20,7 @@ import { isStateBin, openRecords } from './snapshot/stateBin';
 
 const COPY_HINT = 'The output of “consul snapshot inspect -format=json -kvdetails”';
 
-/** @param query how to add up the keys. The page of a bare state.bin always does, because it can't be browsed. */
+/** @param query how to group the keys. The page of a bare state.bin always groups them, because it can't be browsed. */
 export async function openInspector(file: KnownFile, query?: KeysQuery): Promise<Inspector> {
   const wanted = file.forPage && isStateBin(file) ? { depth: 2, filter: '' } : query;
   const stats = wanted && new KeyStats(wanted);
@@ -79,7 +79,7 @@ function sheetOf(report: SnapshotReport, file: KnownFile, read: ReadBackup, keys
   };
 }
 
-/** What was recognised and is not ours to read, or was not recognised. */
+/** Explains a file that is from another product or was not recognized. */
 interface Other {
   what: string;
   next: string;
@@ -146,7 +146,7 @@ function recordsOf({ stats }: SnapshotReport): number {
   return stats.reduce((sum, { count }) => sum + count, 0);
 }
 
-/** How far the reading of a damaged one got. */
+/** Describes how much of a damaged snapshot could be read. */
 function readableOf(report: SnapshotReport): string {
   const records = recordsOf(report);
   const isNamed = report.identity.id !== undefined;
@@ -155,7 +155,7 @@ function readableOf(report: SnapshotReport): string {
   return `${read}${isNamed ? ', and the identity' : ', but not the identity'}. What is shown was read before the damage.`;
 }
 
-/** The tables that a terminal shows in the vendor's own format. */
+/** Builds the tables for the page. A terminal shows them in Consul's own format instead. */
 function sizeTables(types: readonly RecordStat[], prefixes: readonly RecordStat[] = []): Table[] {
   const row = ({ name, count, sum }: RecordStat) => ({ cells: [name, count, sum] });
   const byType = sizeTable('type', ['Record type', 'Count'], types.map(row));

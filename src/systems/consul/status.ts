@@ -17,37 +17,37 @@ import {
 import type { AutopilotHealth } from './wire';
 
 /**
- * Milliseconds. Without a leader, Consul holds what needs one (here: to know the token) for seven seconds before it
- * refuses; a status does not wait for that.
+ * Without a leader, Consul delays requests that need one (here, to resolve the token) for seven seconds before it
+ * rejects them. The status does not wait that long.
  */
 const LEADERLESS = 1500;
-/** Milliseconds that an election, and the new leader's first look at its servers, may take. */
+/** How long an election and the new leader's first health check may take. */
 const ELECTION = 5000;
 
-/** A status, and what only this adapter needs of it. */
+/** The cluster status, with details that only this adapter needs. */
 export interface ConsulStatus extends ClusterStatus {
   /**
-   * How the servers are was `seen`; the leader is new and has not looked yet (`pending`, some two seconds); or the token
-   * may not see it.
+   * Whether server health is available: `pending` for about two seconds under a new leader, `denied` if the token may
+   * not read it.
    */
   healthView: 'seen' | 'pending' | 'denied';
-  /** Ids of the servers, as Raft has them; empty where the token may not see them. */
+  /** The Raft IDs of the servers. Empty if the token may not read them. */
   serverIds: readonly string[];
   /** Last index of the leader's log. */
   index?: number;
 }
 
 /**
- * Asks Consul how it is, with as little permission as there may be: what the token may not see is left out,
- * and a warning says which permission is missing.
+ * Reads the status with whatever permissions the token has. What it may not read is omitted, and a warning names the
+ * missing permission.
  *
- * @throws `http.*` when it can't be reached, `consul.wrongDatacenter`, `consul.notConsul`
+ * @throws `http.*` if Consul is unreachable, `consul.wrongDatacenter`, `consul.notConsul`
  */
 export async function readStatus(client: ConsulClient, signal: AbortSignal): Promise<ConsulStatus> {
   const { target } = client;
   const purpose = 'report its status';
   const warnings = new Set(targetWarnings(target));
-  // First, and alone: needs no permission, and shows whether anybody is there.
+  // Sent first and alone: it needs no permission, and shows whether Consul is reachable.
   const datacenters = await unlessDenied(
     client.json('/v1/catalog/datacenters', datacentersSchema, {
       purpose,
@@ -95,10 +95,7 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
   };
 }
 
-/**
- * As `readStatus`, once an election that is under way is over and the new leader has looked at its servers; or, after a
- * few seconds, what there is.
- */
+/** Like `readStatus`, but waits a few seconds for an election and the new leader's first health check to finish. */
 export async function readSettledStatus(
   client: ConsulClient,
   signal: AbortSignal,
@@ -112,7 +109,7 @@ export async function readSettledStatus(
   }
 }
 
-/** What needs a permission: the agent's own view, and the leader's view of the servers. */
+/** Reads the parts that need permissions: the agent's configuration and the health of the servers. */
 async function askWithToken(client: ConsulClient, leader: string, signal: AbortSignal) {
   const purpose = 'report its status';
   const missing: string[] = [];
@@ -137,13 +134,13 @@ async function askWithToken(client: ConsulClient, leader: string, signal: AbortS
           client.json('/v1/operator/autopilot/health', autopilotHealthSchema, {
             purpose,
             signal,
-            // Not a limit here: Consul's word for "not healthy".
+            // This endpoint uses 429 for "not healthy", not for a rate limit.
             accept: [429],
           }),
           lacks('operator = "read"'),
         );
   const [answer, looked] = await Promise.all([self, autopilot]);
-  // Not healthy and nobody ill: nobody has been looked at.
+  // Unhealthy with an empty server list means that no server has been checked yet.
   const pending = looked?.Healthy === false && looked.Servers.length === 0;
   const unseen = looked === undefined && leader !== '';
   const healthView: ConsulStatus['healthView'] = pending ? 'pending' : unseen ? 'denied' : 'seen';
@@ -181,7 +178,7 @@ async function readServers(
     return { servers, serverIds: health.Servers.map(({ ID }) => ID) };
   }
   const purpose = 'list its servers';
-  // Whether they are alive is not known here: counted as healthy, and the missing permission is said.
+  // Server health is unknown here. Servers count as healthy, and a warning names the missing permission.
   const configuration = await unlessDenied(
     client.json('/v1/operator/raft/configuration', raftConfigurationSchema, {
       purpose,
@@ -247,7 +244,7 @@ function quorumOf(
   return { quorum: { needed: Math.floor(total / 2) + 1, alive, total } };
 }
 
-/** No Consul, or none that answers what needs no leader. */
+/** Rethrows errors that mean that no Consul responds, even to a request that needs no leader. */
 function rethrowNobody(error: ClusterBackupError): void {
   if (error.code === 'consul.notConsul' || error.code === 'http.timeout') throw error;
 }

@@ -23,35 +23,35 @@ import { fieldTable, KVS } from './snapshot/recordTypes';
 import type { RecordSink } from './snapshot/recordTypes';
 import { keyValuesSchema } from './wire';
 
-/** Things that are put back at once are held in memory. */
+/** Limited, because all selected objects are kept in memory. */
 const MOST_BYTES = 64 * 1024 * 1024;
 const KEY = 1;
 const FIELDS = fieldTable({ Key: KEY });
 const KEYS = 'kv/';
-/** A transaction takes 512 kB in all (`txn_max_req_len`), with values in base64. */
+/** A transaction is limited to 512 kB (`txn_max_req_len`), with values in base64. */
 const MOST_IN_TRANSACTION = 350_000;
 
-/** A key, as far as it counts. */
+/** The parts of a key that are restored. */
 interface KeyEntry {
   key: string;
-  /** The same as it stands in the backup. */
+  /** The raw bytes of the key in the backup. */
   name: Buffer;
   value: Buffer;
   flags: number | bigint;
 }
 
-/** A record that is no key, in the words of Consul's API. */
+/** Any record other than a key, as the JSON of Consul's API. */
 interface RecordEntry {
   json: Record<string, unknown>;
 }
 
-/** By the path of the tree; a key also by its name, which the path may have escaped. */
+/** An object from the backup. A key includes its name, because its path in the tree may be escaped. */
 type Found = KeyEntry | RecordEntry;
 
 /**
- * Puts single things of a snapshot back: keys, configuration entries, ACL policies. Each is written only where it is still
- * what the plan saw (check-and-set), so that nothing written meanwhile is overwritten unseen. A plan is made anew under the
- * lock, with the very client that writes.
+ * Restores individual objects: keys, configuration entries, intentions and ACL policies. Each is written only if it is
+ * unchanged since the plan (check-and-set), so that concurrent writes are not lost. The plan is made again under the
+ * lock, with the same client that writes.
  */
 export class TakeBack {
   readonly #live = new Map<string, Live>();
@@ -92,7 +92,7 @@ export class TakeBack {
     };
   }
 
-  /** What the plan said, once all of the backup has been read and checked. */
+  /** Applies the plan, after the whole backup has been read and verified. */
   async apply(
     { choices, stream, changes }: Parameters<ItemisedAdapter['applyChanges']>[0],
     context: RunContext,
@@ -158,7 +158,7 @@ export class TakeBack {
     };
     if (live.same) return { ...told, action: 'leave' };
     if (live.index === 0) return { ...told, action: 'create' };
-    // Whoever names a thing wants it back.
+    // The default is to replace, because the user selected this object explicitly.
     const policy = conflicts?.[id] ?? conflict ?? 'replace';
     return policy === 'replace'
       ? { ...told, action: 'update', differences, destructive: true }
@@ -206,7 +206,7 @@ export class TakeBack {
     }
   }
 
-  /** @returns false where it is not what it was when it was planned */
+  /** @returns false if the object has changed since the plan */
   async #send(id: string, thing: Found, live: Live, signal: AbortSignal): Promise<boolean> {
     const { index } = live;
     if ('value' in thing) {
@@ -217,12 +217,12 @@ export class TakeBack {
         return (await this.#put(path, value, signal, query)) === 'true';
       }
       const Value = value.toString('base64');
-      // Flags have 64 bits, more than a number here: they are written as they are.
+      // Flags have 64 bits, too many for a number, so they are inserted as text.
       const rest = JSON.stringify({ Verb: 'cas', Key: key, Value, Index: index }).slice(1);
       const set = `{"Flags":${flags},${rest}`;
       return (await this.#transaction(set, 'key = "write"', signal)) !== undefined;
     }
-    // Later versions work it out themselves.
+    // Later Consul versions compute the hash themselves.
     const { Hash: _, ...json } = thing.json;
     if (isIntention(id)) return this.#intentions.write(json, live, signal);
     if (!isPolicy(id)) {
@@ -232,7 +232,9 @@ export class TakeBack {
     return this.#policy(json, index, signal);
   }
 
-  /** ACL policies know no check-and-set, so they are looked at just before; the one there is keeps its id. */
+  /**
+   * ACL policies have no check-and-set, so the index is checked just before the write. An existing policy keeps its ID.
+   */
   async #policy(
     json: Record<string, unknown>,
     index: number,
@@ -246,7 +248,7 @@ export class TakeBack {
     return true;
   }
 
-  /** By the list: asked by its name, one that is not there looks as if the token were unknown. */
+  /** Uses the list, because reading a missing policy by name gives the same error as an unknown token. */
   async #policyNow(name: unknown, signal: AbortSignal) {
     const question = { purpose: 'list the ACL policies', needs: 'acl = "read"', signal };
     const policies = await this.client.json('/v1/acl/policies', policiesSchema, question);
@@ -270,8 +272,9 @@ export class TakeBack {
   }
 
   /**
-   * One step on a key, whatever its name. Undefined where there is no such key, or it is not at the index any more: that
-   * fails the transaction in these words (agent/consul/state/txn.go, txnKVS), as a missing permission does in its own.
+   * Runs one KV operation as a transaction, which works for any key name. Returns undefined if the key is missing or
+   * its index has changed. Only the error text distinguishes these cases from a missing permission
+   * (agent/consul/state/txn.go, txnKVS).
    */
   async #transaction(step: string, needs: string, signal: AbortSignal) {
     const purpose = 'read or write a key';
@@ -283,7 +286,7 @@ export class TakeBack {
     const found = Results?.[0]?.KV;
     if (status !== 409 && found !== undefined) return found;
     if (status !== 409) {
-      // It is there: what a token may not read is taken out of the answer.
+      // The key exists, but Consul removed it from the response because the token may not read it.
       throw consulErrors.denied({
         message: `${this.client.target.where} refused to ${purpose}: the token lacks ${needs} for it.`,
         next: `Use a token whose policy has ${needs} for it.`,
@@ -311,7 +314,7 @@ type LiveRecord = z.infer<typeof recordSchema>;
 
 const policiesSchema = z.array(z.object({ ID: z.string(), Name: z.string() }));
 
-/** Names of entries may have any character. */
+/** Entry names may contain any character. */
 function configPath({ Kind, Name }: Record<string, unknown>): string {
   return `/v1/config/${[Kind, Name].map((part) => encodeURIComponent(String(part))).join('/')}`;
 }
@@ -329,9 +332,9 @@ function nameOf(path: string): string {
   return path.slice(path.indexOf('/') + 1);
 }
 
-/** Keeps the records that are wanted, while the snapshot is read and checked. */
+/** Collects the selected records while the snapshot is read and verified. */
 class Picker implements RecordSink {
-  /** What came and is not yet part of a record that ended. */
+  /** Received bytes that are not yet part of a complete record. */
   #tail: Buffer = Buffer.alloc(0);
   #isFirst = true;
   #key: Buffer = Buffer.alloc(0);
@@ -339,7 +342,7 @@ class Picker implements RecordSink {
   readonly #keys = new Map<string, Found>();
   readonly #records = new Map<string, Buffer>();
 
-  /** @param wanted paths of the tree; those that end with `/` are folders */
+  /** @param selectedPaths paths in the contents tree; those that end with `/` are folders */
   constructor(private readonly wanted: readonly string[]) {}
 
   async found(): Promise<Map<string, Found>> {
@@ -360,7 +363,7 @@ class Picker implements RecordSink {
   }
 
   other(): void {
-    // A key is a text.
+    // Keys are always text, so there is nothing to do.
   }
 
   bytes(buffer: Buffer, start: number, end: number): void {
@@ -376,7 +379,7 @@ class Picker implements RecordSink {
       const path = KEYS + pathName(this.#key);
       if (!this.#isWanted(path)) return;
       const fields = recordValue(record, 1).value as RecordFields;
-      // Of another namespace or partition (Enterprise): another key of the same name.
+      // Skip keys of the same name in other Enterprise namespaces or partitions.
       if (scopeOf(fields) !== '') return;
       const value = Buffer.isBuffer(fields['Value'])
         ? Buffer.from(fields['Value'])

@@ -7,7 +7,7 @@ const list = <T extends z.ZodType>(item: T) =>
     .nullable()
     .transform((items) => items ?? []);
 
-/** `GET /v1/agent/self`: of the agent that is asked, which may be a client. */
+/** `GET /v1/agent/self`: describes the agent that receives the request, which may be a client. */
 export const agentSelfSchema = z.object({
   Config: z.object({
     Datacenter: z.string(),
@@ -67,7 +67,7 @@ export const caRootsSchema = z.object({
   TrustDomain: z.string(),
 });
 
-/** `GET /v1/acl/token/self`; the secret in it is not taken over. */
+/** `GET /v1/acl/token/self`. The secret in the response is dropped. */
 export const tokenSelfSchema = z.object({
   AccessorID: z.string(),
   Policies: z

@@ -7,8 +7,8 @@ import type { TlsSettings } from './http';
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*(-----END CERTIFICATE-----)?/g;
 
 /**
- * TLS that trusts the CAs of a file (PEM, or one certificate as DER), or the system's own without one. The server is
- * always verified.
+ * Returns TLS settings that trust the CAs in a file (PEM, or one DER certificate), or the system's CAs if there is no
+ * file. The server is always verified.
  *
  * @param where for messages: `DC/OS "prod" at https://master.example.com`
  * @throws `http.badCaFile`
@@ -23,7 +23,7 @@ export async function trusting(where: string, caFile: string | undefined): Promi
   } catch (cause) {
     throw bad(whyUnreadable(cause), cause);
   }
-  // OpenSSL takes what is none in silence, and trusts nobody.
+  // OpenSSL silently accepts a file without certificates, and then trusts no server.
   const { text } = decodeText(bytes);
   const certificates = text.match(CERTIFICATE);
   if (certificates === null) {
@@ -39,7 +39,7 @@ export async function trusting(where: string, caFile: string | undefined): Promi
   return { rejectUnauthorized: true, ca: [text] };
 }
 
-/** A single certificate as Windows exports it (`.cer`, `.der`), as PEM. */
+/** Converts a DER certificate, as Windows exports it (`.cer`, `.der`), to PEM. */
 function fromDer(bytes: Buffer): string | undefined {
   try {
     return new X509Certificate(bytes).toString();

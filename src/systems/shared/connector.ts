@@ -2,13 +2,12 @@ import type { buildConnector } from 'undici';
 
 type Undici = typeof import('./undici');
 
-/** How many ends of connections are remembered; they are asked for at once. */
+/** A small number is enough, because an error is looked up right after it occurs. */
 const REMEMBERED = 32;
 
 /**
- * Connects as undici does, and remembers by which error a connection ended first. A server of TLS 1.3 refuses our
- * certificate only after the handshake, by an alert followed by the end of the stream; undici then tells of the end
- * alone.
+ * Wraps undici's connector, and records the first error of each connection. A TLS 1.3 server rejects a client
+ * certificate only after the handshake, with an alert followed by the end of the stream. undici reports only the end.
  */
 export class RememberingConnector {
   readonly connect: buildConnector.connector;
@@ -28,7 +27,7 @@ export class RememberingConnector {
       });
   }
 
-  /** The error behind undici's, where there is one. */
+  /** Returns the recorded socket error behind an undici error, or the error itself. */
   causeOf(error: unknown): unknown {
     if (!(error instanceof Error) || !('socket' in error)) return error;
     const port = (error.socket as { localPort?: number } | null | undefined)?.localPort;

@@ -10,7 +10,7 @@ import { Pace } from './pace';
 import { retryAfter, withRetries } from './retry';
 import { readAnswer } from './smallAnswer';
 
-/** TLS of one cluster; never the process-wide settings. */
+/** The TLS settings of one cluster. Process-wide settings are never changed. */
 export interface TlsSettings {
   /** PEM; replaces the system's CAs when given. */
   ca?: string[];
@@ -23,16 +23,16 @@ export interface TlsSettings {
 export interface HttpSettings {
   /** Scheme, host and port. */
   origin: string;
-  /** A unix socket that is connected to instead of the origin's host. */
+  /** A unix socket to connect to instead of the origin's host. */
   socketPath?: string;
-  /** Put before every path; without a trailing slash. */
+  /** Prepended to every path. Has no trailing slash. */
   pathPrefix: string;
   /** Sent with every request. */
   headers: Record<string, string>;
   tls?: TlsSettings;
-  /** Milliseconds: to connect, to the first byte of an answer, between two pieces of a body. */
+  /** Milliseconds: to connect, until the response starts, and between two chunks of a body. */
   timeouts: { connect: number; headers: number; idle: number };
-  /** At the same time, at most. Default: 6. */
+  /** The maximum number of parallel connections. Default: 6. */
   connections?: number;
   /** For messages, e.g. `Consul "prod" at https://10.0.0.1:8501`. */
   where: string;
@@ -42,15 +42,15 @@ export interface HttpRequest {
   path: string;
   /** Undefined values are left out; `''` gives a bare name. */
   query?: Record<string, string | undefined>;
-  /** Statuses of 300 and above that are an answer here, not a failure. */
+  /** Statuses of 300 and above that are not errors for this request. */
   accept?: readonly number[];
-  /** Besides those of the settings. */
+  /** Added to the headers of the settings. */
   headers?: Readonly<Record<string, string>>;
-  /** Milliseconds; instead of the settings' own. */
+  /** Milliseconds. Overrides the timeout of the settings. */
   headersTimeout?: number;
-  /** Any byte shows that the answer goes on: it is still being written. */
+  /** The response is still being produced, so any byte counts as progress. */
   isLive?: boolean;
-  /** Of the answer; any number when left out. */
+  /** The size limit of the response. Default: none. */
   mostBytes?: number;
   signal: AbortSignal;
 }
@@ -62,31 +62,31 @@ export interface HttpReply {
   body: Readable;
 }
 
-/** An answer that was read whole. */
+/** A response that was read completely. */
 type HttpText = Omit<HttpReply, 'body'> & { text: string };
 
-/** A status that was not asked for. Adapters turn it into an error of their own area. */
+/** An unexpected status. Each adapter converts it into one of its own errors. */
 export class HttpStatusError extends Error {
   override readonly name = 'HttpStatusError';
   constructor(
     readonly status: number,
     readonly headers: Readonly<Record<string, string>>,
-    /** The beginning of the answer. */
+    /** The start of the response body. */
     readonly text: string,
   ) {
     super(`HTTP status ${status}`);
   }
 }
 
-/** What is sent, once. */
+/** A request with a body. It is never retried. */
 export interface HttpUpload extends HttpRequest {
   /** Default: PUT. */
   method?: 'PUT' | 'POST' | 'PATCH' | 'DELETE';
   body: Readable;
-  /** Bytes of the body, where known. */
+  /** The size of the body in bytes, if known. */
   size?: number | undefined;
   contentType: string;
-  /** Told of the bytes given to the connection, and when they are all. */
+  /** Called with the number of bytes written to the connection, and whether that is all of them. */
   told?: (bytes: number, whole: boolean) => void;
 }
 
@@ -95,21 +95,21 @@ interface Line {
   connector: RememberingConnector;
 }
 
-/** How much of a failure's text is read, and of a small answer. */
+/** Size limits for an error response, and for a response that is read as text. */
 const FAILURE_BYTES = 64 * 1024;
 const SMALL_BYTES = 64 * 1024 * 1024;
 const CONNECTIONS = 6;
-/** Statuses that may pass by themselves. */
+/** Statuses that may be temporary. */
 const PASSING = [429, 502, 503, 504];
 
-/** Talks to one server. Follows no redirect, and repeats only what changes nothing. */
+/** An HTTP client for one server. It follows no redirects, and retries only read-only requests. */
 export class HttpClient {
   #line: Promise<Line> | undefined;
 
   constructor(private readonly settings: HttpSettings) {}
 
   /**
-   * Sends a GET, again if need be, and resolves with the first byte of the answer.
+   * Sends a GET with retries, and resolves when the response starts.
    *
    * @throws HttpStatusError for statuses not accepted; `http.*`; `core.cancelled`
    */
@@ -117,10 +117,10 @@ export class HttpClient {
     return withRetries(() => this.#getOnce(request), this.#judge, request.signal);
   }
 
-  /** As `get`, with the whole answer as text; for answers that fit into memory. */
+  /** Like `get`, but reads the whole response into memory as text. */
   getText(request: HttpRequest): Promise<HttpText> {
     const once = async () => {
-      // Its own limit is for all of it.
+      // Reading the text has its own time limit for the whole body.
       const { body, ...head } = await this.#getOnce({ ...request, isLive: true });
       return { ...head, text: await this.#read(body, SMALL_BYTES, request) };
     };
@@ -128,10 +128,10 @@ export class HttpClient {
   }
 
   /**
-   * Sends a body once, on a connection of its own, and never again by itself. When the body fails, the request is cut
-   * off, so that the server never has a whole one.
+   * Sends a body on a new connection, without retries. If the body fails, the request is aborted, so that the server
+   * never gets a complete one.
    *
-   * @throws what made the body fail; HttpStatusError; `http.*`; `core.cancelled`
+   * @throws the error of the body; HttpStatusError; `http.*`; `core.cancelled`
    */
   async put(request: HttpUpload): Promise<HttpText> {
     const { body, size } = request;
@@ -150,12 +150,12 @@ export class HttpClient {
     });
     let failure: { error: unknown } | undefined;
     body.on('error', (error) => {
-      // A connection that failed ends the body too; that is no failure of the body.
+      // A failed connection also destroys the body, which is not a failure of the body itself.
       if (!outgoing.destroyed) failure = { error };
       outgoing.destroy(error);
     });
     outgoing.on('error', () => body.destroy());
-    // A connection kept alive may be closed by the server just as the body is sent.
+    // Use a new connection, because the server may close a keep-alive one just as the body is sent.
     const line = await this.#open(1);
     try {
       body.pipe(outgoing);
@@ -181,7 +181,7 @@ export class HttpClient {
     }
   }
 
-  /** Ends what still runs and lets go of the connections. */
+  /** Aborts running requests and closes the connections. */
   async close(): Promise<void> {
     const line = this.#line;
     this.#line = undefined;
@@ -217,7 +217,7 @@ export class HttpClient {
         path: settings.pathPrefix + request.path + queryText(request.query ?? {}),
         headers: { ...settings.headers, ...request.headers, ...options.headers },
         headersTimeout: timeouts.headers,
-        // `guarded` has a limit that blanks don't lengthen.
+        // `guardBody` has its own limit, which keep-alive whitespace does not extend.
         bodyTimeout: 0,
         signal: request.signal,
       });
@@ -280,7 +280,10 @@ export class HttpClient {
   }
 }
 
-/** The body with errors of ours, and with an end where it stalls. Undici's body ends by itself on a cut and on the signal. */
+/**
+ * Wraps a body so that it fails with `http.*` errors, also if it stalls or is too large. undici itself handles aborted
+ * connections and cancellation.
+ */
 function guarded(
   body: Readable,
   occasion: Occasion,

@@ -73,12 +73,12 @@ export const httpErrors = errorTable('http', {
   tooLarge: { category: 'failed', next: 'Check that the address is that of the cluster.' },
 });
 
-/** What was going on when the connection failed; for the message. */
+/** The details of a request that its error messages need. */
 export interface Occasion {
   /** E.g. `Consul "prod" at https://10.0.0.1:8501`. */
   where: string;
   signal: AbortSignal;
-  /** Bytes of the body that had come, once there was one. */
+  /** Bytes of the body received so far, if the body has started. */
   received?: number;
   /** Milliseconds, as configured. */
   timeouts: { connect: number; headers: number; idle: number };
@@ -109,11 +109,13 @@ const REACHED_NOBODY: Record<string, string> = {
   ENOTSOCK: 'this is not a socket',
 };
 const BROKEN = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET', 'ECONNABORTED']);
-/** Alerts by which a TLS server asks for another certificate of ours (RFC 8446, section 6.2). */
+/** Alerts with which a TLS server rejects the client certificate (RFC 8446, section 6.2). */
 const CLIENT_ALERT =
   /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|HANDSHAKE_FAILURE|ALERT_UNKNOWN_CA|ACCESS_DENIED|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED/;
 
-/** A failure of the connection (undici's, Node's or OpenSSL's) as one of ours; our own pass unchanged. */
+/**
+ * Converts an error of undici, Node or OpenSSL into an `http.*` error. A `ClusterBackupError` is returned unchanged.
+ */
 export function connectionError(error: unknown, occasion: Occasion): ClusterBackupError {
   if (isClusterBackupError(error)) return error;
   if (occasion.signal.aborted) return coreErrors.cancelled({ message: 'Cancelled.', cause: error });
@@ -175,7 +177,7 @@ export function connectionError(error: unknown, occasion: Occasion): ClusterBack
   });
 }
 
-/** The error for a body that stopped, or nearly did. */
+/** Creates the error for a body that delivers too little data. */
 export function stalled({ where, timeouts }: Occasion, received: number): ClusterBackupError {
   return httpErrors.stalled({
     message: `${where} sent almost no data for ${seconds(timeouts.idle)} after ${received} bytes.`,
@@ -184,7 +186,7 @@ export function stalled({ where, timeouts }: Occasion, received: number): Cluste
 
 function codeOf(error: unknown): string {
   if (!(error instanceof Error)) return 'UNKNOWN';
-  // Node tries every address of a name; what failed is then in a list.
+  // Node tries every address of a host name, and collects the failures in a list.
   if (error instanceof AggregateError && error.errors.length > 0) return codeOf(error.errors[0]);
   return 'code' in error && typeof error.code === 'string' ? error.code : error.name;
 }

@@ -10,45 +10,45 @@ import type { TokenKeeper } from './tokens';
 
 type Make = (occurrence: ErrorOccurrence) => ClusterBackupError;
 
-/** A system's own errors for what its API answers. */
+/** The errors that a system uses for the responses of its API. */
 export interface ApiErrors {
   /** 401 and 403. */
   denied: Make;
   /** 404. */
   unknown: Make;
-  /** 429, after it was waited for. */
+  /** 429, after the retries. */
   limited: Make;
   /** Any other status of 400 to 499. */
   refused: Make;
   /** 500 and above. */
   failed: Make;
-  /** HTML, or JSON in an unknown format: the address of something else. */
+  /** HTML, or JSON in an unknown format: the address belongs to another server. */
   notApi: Make;
 }
 
 interface JsonApiTarget {
   http: HttpSettings;
   errors: ApiErrors;
-  /** The product's own words in the text of a failure; undefined where they are not found. */
+  /** Extracts the API's message from an error response, or returns undefined. */
   words(text: string): string | undefined;
-  /** Who we are, for messages: `"admin"`. */
+  /** The user, for messages: `"admin"`. */
   who: string;
-  /** Says who we are with each request; without it the API needs no login. */
+  /** Authenticates each request. Omitted if the API needs no login. */
   login?: {
     tokens: TokenKeeper;
     header(token: string): Readonly<Record<string, string>>;
   };
-  /** Never in a message. */
+  /** Values to redact from messages. */
   secrets: readonly string[];
 }
 
 interface ApiQuestion {
-  /** With its query, encoded. */
+  /** Encoded, including the query. */
   path: string;
   /** For messages: "list its backups". */
   purpose: string;
   signal: AbortSignal;
-  /** Asked without logging in. */
+  /** Sends the request without logging in. */
   open?: boolean;
 }
 
@@ -56,15 +56,15 @@ export interface ApiCommand extends ApiQuestion {
   method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /** Sent as JSON, also with DELETE. */
   body?: unknown;
-  /** In the body, and never in a message. */
+  /** Values in the body to redact from messages. */
   secrets?: readonly string[];
-  /** Statuses besides 429 at which nothing was done, so that it may be asked again. */
+  /** Statuses other than 429 that mean that nothing was done, so that a retry is safe. */
   again?: readonly number[];
 }
 
 /**
- * A JSON API of a platform: logs in, renews the token once where it runs out in the middle, honours `Retry-After`,
- * parses what comes, and turns refusals into errors of the system's own area. Errors carry the status as their cause.
+ * A client for the JSON API of a platform. It logs in, renews an expired token once, honors `Retry-After`, validates
+ * responses, and converts error statuses into the system's errors, with the `HttpStatusError` as their cause.
  */
 export class JsonApi {
   readonly where: string;
@@ -77,7 +77,7 @@ export class JsonApi {
     this.#secrets = [...target.secrets];
   }
 
-  /** Asks what changes nothing: repeated where the failure may pass. @throws the system's `ApiErrors`, `http.*` */
+  /** Sends a GET, and retries temporary failures. @throws the system's `ApiErrors`, `http.*` */
   async get<T extends z.ZodType>(question: ApiQuestion, schema: T): Promise<z.infer<T>> {
     const { path, signal } = question;
     const text = await this.#authorised(question, async (headers) => {
@@ -87,7 +87,7 @@ export class JsonApi {
     return this.#parse(text, schema, question);
   }
 
-  /** The same, as a stream: a log that is still being written. @throws as `get` */
+  /** Like `get`, but streams the response, e.g. a log that is still being written. @throws like `get` */
   stream(question: ApiQuestion): Promise<HttpReply> {
     const { path, signal } = question;
     return this.#authorised(question, (headers) =>
@@ -96,10 +96,10 @@ export class JsonApi {
   }
 
   /**
-   * Asks for something to be done, once: only a refusal for haste (429) is repeated.
+   * Sends a command. It is retried only after status 429 and the statuses in `retryStatuses`.
    *
-   * @returns what it answers; undefined where that is empty
-   * @throws as `get`
+   * @returns the response, or undefined if it is empty
+   * @throws like `get`
    */
   async send<T extends z.ZodType>(command: ApiCommand, schema: T): Promise<z.infer<T> | undefined> {
     const { method, path, body, signal, again = [], secrets = [] } = command;
@@ -112,7 +112,7 @@ export class JsonApi {
             method,
             path,
             headers,
-            // An empty body has a length too: some proxies drop one that has none.
+            // Send a length even for an empty body, because some proxies drop requests without one.
             body: Readable.from(bytes === undefined ? [] : [bytes]),
             size: bytes?.length ?? 0,
             contentType: 'application/json',
@@ -136,7 +136,7 @@ export class JsonApi {
     ask: (headers: Readonly<Record<string, string>>) => Promise<T>,
   ): Promise<T> {
     const login = question.open === true ? undefined : this.target.login;
-    // Many questions at once listen to the same signal, and each lets go of it again: no leak to be warned of.
+    // Many parallel requests share this signal and remove their listeners again, so Node's leak warning would be wrong.
     setMaxListeners(0, question.signal);
     try {
       if (login === undefined) return await ask({});
@@ -176,7 +176,7 @@ export class JsonApi {
     return parsed.data;
   }
 
-  /** A status that says no, as one of the system's errors; others pass. */
+  /** Converts an error status into one of the system's errors. Other errors are returned unchanged. */
   #told(error: unknown, { purpose }: ApiQuestion): unknown {
     if (!(error instanceof HttpStatusError)) return error;
     const { errors, who } = this.target;
@@ -202,7 +202,7 @@ export class JsonApi {
     return as(errors.failed, `${this.where} failed to ${purpose} (${said}).`);
   }
 
-  /** What the product said, on one line, without our secrets; never a page of HTML. */
+  /** Returns the server's message as one line, without secrets or HTML. */
   #words({ text }: HttpStatusError): string {
     const said = isPage(text) ? 'a page of HTML' : (this.target.words(text) ?? text);
     const line = said.replace(/\s+/g, ' ').trim();
@@ -210,7 +210,7 @@ export class JsonApi {
   }
 }
 
-/** How a JSON API at an address is reached. @param timeouts in seconds */
+/** Builds the HTTP settings for a JSON API. @param timeouts in seconds */
 export function jsonSettings(
   address: string,
   where: string,
@@ -223,14 +223,14 @@ export function jsonSettings(
   return { origin, pathPrefix, headers: { accept: 'application/json' }, tls, timeouts, where };
 }
 
-/** Posts a login on a connection of its own. @throws the target's `ApiErrors`, `http.*` */
+/** Posts a login on a separate connection. @throws the target's `ApiErrors`, `http.*` */
 export async function postLogin<T extends z.ZodType>(
   target: JsonApiTarget,
   request: Pick<ApiCommand, 'path' | 'body'>,
   schema: T,
 ): Promise<z.infer<T>> {
   const api = new JsonApi(target);
-  // Many may wait for it, so only its time limits end it. It changes nothing and may be repeated.
+  // Not cancellable, because several callers may wait for it. A login changes nothing, so it may be retried.
   const { signal } = new AbortController();
   const command = { ...request, purpose: 'log in', again: [502, 503, 504], signal };
   const answer = await api.send({ ...command, method: 'POST' }, schema).finally(() => api.close());
@@ -238,7 +238,7 @@ export async function postLogin<T extends z.ZodType>(
   throw target.errors.notApi({ message: `${api.where} responds to the login without a token.` });
 }
 
-/** For `withRetries`: repeats after these statuses, as late as `Retry-After` asks. */
+/** Returns a policy for `withRetries` that retries after these statuses and honors `Retry-After`. */
 export function repeatAt(statuses: readonly number[]) {
   return (error: unknown) =>
     error instanceof HttpStatusError && statuses.includes(error.status)
@@ -246,7 +246,7 @@ export function repeatAt(statuses: readonly number[]) {
       : undefined;
 }
 
-/** Undefined if the text is not JSON of that format. */
+/** Returns undefined if the text is not JSON that matches the schema. */
 export function parseJson<T extends z.ZodType>(text: string, schema: T): z.infer<T> | undefined {
   try {
     return schema.safeParse(JSON.parse(text)).data;
@@ -255,7 +255,7 @@ export function parseJson<T extends z.ZodType>(text: string, schema: T): z.infer
   }
 }
 
-/** For `catch`: undefined after status 404. Any other failure is thrown again. */
+/** For `catch`: returns undefined for status 404, and rethrows all other errors. */
 export function ifNotFound(error: unknown): undefined {
   if (!isStatus(error, 404)) throw error;
 }
@@ -264,7 +264,7 @@ function isPage(text: string): boolean {
   return /^\s*</.test(text);
 }
 
-/** Whether a failure is the product's answer with that status. */
+/** Whether an error, or its cause, is a response with this status. */
 export function isStatus(error: unknown, status: number): boolean {
   return (
     error instanceof Error && (isStatusError(error, status) || isStatusError(error.cause, status))

@@ -5,55 +5,55 @@ import { capitalised, counted } from '../../text/figures';
 import { repeatAt } from './jsonApi';
 import { pauseFor } from './retry';
 
-/** How the work of a platform is followed. Times are in milliseconds. */
+/** How to poll the tasks of a platform. Times are in milliseconds. */
 export interface Platform extends Pick<Followed<unknown>, 'pauses' | 'silence'> {
-  /** In the middle of a sentence: "DC/OS", "the platform". */
+  /** For use inside a sentence: "DC/OS", "the platform". */
   name: string;
-  /** With cluster and address. */
+  /** Names the cluster and its address in messages. */
   where: string;
-  /** What a person can do about work that is no longer followed: "list the backups to see its status". */
+  /** What the user can do about a task that is no longer followed: "list the backups to see its status". */
   next: string;
-  /** Its own error codes that may pass while it works. A lost connection always may. */
+  /** The platform's error codes that may be temporary during a task. Connection errors always count as temporary. */
   passing: RegExp;
-  /** Whether a request that failed this way has certainly started nothing. */
+  /** Whether this error proves that the request started nothing. */
   isRefusal: (error: unknown) => boolean;
-  /** How often to look for work whose response was lost. `patient`: looks that fail do not count. */
+  /** How many times to search for a task whose response was lost. With `patient`, failed searches do not count. */
   search: { looks: number; patient: boolean };
   silent: (occurrence: ErrorOccurrence) => Error;
 }
 
 interface Start<T> {
-  /** Resolves to undefined if the response does not identify the work. */
+  /** Resolves to undefined if the response does not identify the task. */
   send: () => Promise<T | undefined>;
-  /** Looks for a sign of the work. `lost`: how the request failed, if it did. */
+  /** Searches for the task. `lost` is the error of the request, if it failed. */
   find: (lost: Error | undefined) => Promise<T | undefined>;
-  /** The error if there is no sign of it. */
+  /** Creates the error for a task that was not found. */
   unconfirmed: (lost: Error | undefined) => unknown;
 }
 
 interface Watch<T> {
-  /** Resolves to undefined if the platform does not list it. */
+  /** Resolves to undefined if the platform does not list the task. */
   look: () => Promise<T | undefined>;
   isOver: (seen: T) => boolean;
-  /** In the platform's own words. */
+  /** Returns the status as the platform names it. */
   status: (seen: T) => string;
   /** Replaces the usual progress, which shows the status. */
   progress?: (seen: T, elapsed: string) => ProgressUpdate;
-  /** The error if it is missing several times in a row. */
+  /** Creates the error for a task that is missing several times in a row. */
   vanished?: (occurrence: ErrorOccurrence) => Error;
-  /** Replaces the usual error after a long silence. */
+  /** Replaces the default error for a stalled task. */
   silent?: (occurrence: ErrorOccurrence) => Error;
-  /** More failures to wait out. */
+  /** Marks additional errors as temporary. */
   passes?: (error: unknown) => boolean;
 }
 
 const CONNECTION = /^http\.(unreachable|timeout|reset|cut|stalled)$/;
-/** New work may not be listed yet, and servers behind a load balancer may take turns. */
+/** A new task may not be listed yet, and servers behind a load balancer may differ. */
 const MISSING_LOOKS = 5;
 
-/** Work that a platform does by itself: it is requested once, and followed to its end. */
+/** A task that runs on a platform. It is requested once, and then polled until it ends. */
 export class PlatformTask {
-  /** Whether the platform may be working on it. From then on, errors say so. */
+  /** Whether the task may be running on the platform. If so, error messages mention it. */
   mayRun = false;
 
   /** @param what for messages: "the backup of main" */
@@ -64,7 +64,7 @@ export class PlatformTask {
   ) {}
 
   /**
-   * Sends the request, and never repeats it. Without a clear response, finds out whether it was accepted.
+   * Sends the request without retries. If the response is lost or unclear, searches for the task.
    *
    * @throws the platform's refusal, the error of `unconfirmed`, `core.cancelled`
    */
@@ -103,10 +103,10 @@ export class PlatformTask {
   }
 
   /**
-   * Reports progress until the work is over, through lost connections and restarts.
+   * Polls and reports progress until the task ends, tolerating lost connections and restarts.
    *
-   * @returns what was seen last, for the caller to judge
-   * @throws the errors of `vanished` and `silent`, `core.cancelled`, a failure that does not pass
+   * @returns the last state, which the caller checks for success
+   * @throws the errors of `vanished` and `stalledError`, `core.cancelled`, or a permanent failure
    */
   async follow<T>(watch: Watch<T>): Promise<T> {
     const { what, platform } = this;
@@ -118,7 +118,7 @@ export class PlatformTask {
       look: async () => {
         const seen = await watch.look();
         missing = seen === undefined ? missing + 1 : 0;
-        // Being missing is no change: that would keep a stuck task alive.
+        // Keep the last state: counting a missing task as a change would keep resetting the stall timer.
         known = seen ?? known;
         return { known, isGone: missing >= MISSING_LOOKS };
       },
@@ -199,33 +199,32 @@ function elapsedText(milliseconds: number): string {
   return seconds < 60 ? `${seconds} s` : `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
 }
 
-/** What is followed to its end, and how patiently. Times in milliseconds. */
+/** What to poll, and for how long. Times are in milliseconds. */
 export interface Followed<T> {
   look(): Promise<T>;
   isOver(seen: T): boolean;
-  /** A failure that may pass while the platform works: it is looked at again. Cancellation never passes. */
+  /** Whether an error may be temporary, so that polling continues. A cancellation never is. */
   passes(error: unknown): boolean;
-  /** Between two looks: at first, at most. Starts over whenever something has changed. */
+  /** The first and the longest pause between polls. The pause is reset whenever the state changes. */
   pauses: { first: number; longest: number };
-  /** How long nothing may change, nor be heard. */
+  /** How long the state may stay unchanged or unavailable. */
   silence: number;
-  /** Called after each look: what was seen, or the failure that may pass, and the time since the start. */
+  /** Called after each poll with the state or the temporary error, and the time since the start. */
   report(now: { seen: T | undefined; trouble: unknown; elapsed: number }): void;
-  /** What is thrown once it has been silent too long. */
+  /** Creates the error for exceeding `stallTimeoutMs`. */
   silent(last: { seen: T | undefined; trouble: unknown }): unknown;
-  /** What is thrown when the person cancels: the platform may go on by itself. */
+  /** Creates the error for a cancellation. The task may continue on the platform. */
   cancelled(error: unknown): unknown;
   signal: AbortSignal;
-  /** Tests hold time still. */
+  /** Lets tests control the time. */
   now?: () => number;
   pause?: (milliseconds: number, signal: AbortSignal) => Promise<void>;
 }
 
 /**
- * Looks again and again, less and less often, until it is over. Lost connections are waited out; it never waits for
- * ever.
+ * Polls with growing pauses until the task ends or stalls. Temporary errors are tolerated until the stall timeout.
  *
- * @returns what was seen last
+ * @returns the last state
  */
 export async function follow<T>(followed: Followed<T>): Promise<T> {
   const { pauses, silence, signal, now = Date.now, pause: sleep = pauseFor } = followed;

@@ -1,23 +1,22 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfCancelled } from '../../core/errors';
 
-/** Tries in all, the first included. */
+/** Includes the first attempt. */
 const ATTEMPTS = 4;
 const FIRST_PAUSE = 250;
-/** A server that asks for more than this is told to the person instead of waited for. */
+/** If a server asks for a longer pause, the error is reported instead. */
 const LONGEST_PAUSE = 30_000;
 
-/** What a failed try says about the next one. */
+/** The decision to retry after a failure. */
 interface Repeat {
-  /** Milliseconds the server asked to wait (`Retry-After`), if it did. */
+  /** Milliseconds that the server asked to wait (`Retry-After`), if any. */
   after?: number | undefined;
 }
 
 /**
- * Repeats what is safe to repeat, with exponential back-off and jitter. Only for requests that change nothing.
+ * Retries with exponential back-off and jitter. Use it only for requests that are safe to repeat.
  *
- * @param attempt one try
- * @param judge says whether a failure may pass; undefined ends it
+ * @param shouldRetry returns undefined if the failure is permanent
  * @throws the last failure, or `core.cancelled`
  */
 export async function withRetries<T>(
@@ -39,7 +38,7 @@ export async function withRetries<T>(
   }
 }
 
-/** Sleeps, and ends at once with `core.cancelled` when the signal is aborted. */
+/** Sleeps, and throws `core.cancelled` immediately when the signal is aborted. */
 export async function pauseFor(milliseconds: number, signal: AbortSignal): Promise<void> {
   await delay(milliseconds, undefined, { signal }).catch((error: unknown) => {
     throwIfCancelled(signal);
@@ -60,6 +59,6 @@ export function retryAfter(header: string | undefined, now: number): number | un
 }
 
 function backOff(failures: number): number {
-  // Between half and all of it, so that many callers do not come back at the same moment.
+  // Jitter of 50% to 100%, so that many callers do not retry at the same moment.
   return FIRST_PAUSE * 2 ** (failures - 1) * (0.5 + Math.random() / 2);
 }

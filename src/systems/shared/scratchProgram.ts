@@ -2,15 +2,15 @@ import { spawn } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfCancelled } from '../../core/errors';
 
-/** How long (ms) what is started for a rehearsal may take until it answers. */
+/** How long a rehearsal system may take until it responds. */
 const START_MS = 60_000;
 const KEPT = 2000;
-/** What a shell ends with where the program is not there. */
+/** The exit code of a shell for a missing program. */
 const NOT_FOUND = 127;
 
 /**
- * Runs the program after it, in a shell's words, for as long as somebody holds its standard input open: it ends with
- * whoever started it, however that ends. Then the folder that `$0` names goes, where it names one.
+ * A shell script that runs its arguments as a program until standard input closes, so that the program ends with its
+ * parent process, even after a crash. It then deletes the folder in `$0`, if there is one.
  */
 export const WHILE_HELD = `
 exec 3<&0
@@ -25,14 +25,14 @@ kill "$holder" 2>/dev/null
 [ "$ended" -ne 137 ] || [ -z "$0" ] || /bin/rm -rf -- "$0" || { sleep 1; /bin/rm -rf -- "$0"; }
 exit "$ended"`;
 
-/** A program of our own. */
+/** A program that was started for a rehearsal. */
 export interface ScratchProgram {
-  /** Once it is over: why, in its own last words. */
+  /** Returns the program's last output line once it has ended. */
   ended: () => { words: string; isMissing: boolean } | undefined;
   stop: () => Promise<void>;
 }
 
-/** Starts a program that ends with this process at the latest, and takes its folder with it. */
+/** Starts a program that ends with this process at the latest. Its folder is then deleted. */
 export function startProgram(
   folder: string,
   program: string,
@@ -72,15 +72,14 @@ export function startProgram(
   };
 }
 
-/** The last line of what something said. */
 export function lastWords(said: string): string {
   return said.trim().split('\n').at(-1) ?? '';
 }
 
 /**
- * Asks until there is an answer.
+ * Polls until `probe` succeeds, the program ends, or the time is up.
  *
- * @returns why there never will be one; undefined where there is
+ * @returns undefined on success, otherwise the reason for the failure
  */
 export async function noAnswer(
   ask: () => Promise<boolean>,

@@ -1,7 +1,7 @@
 import type { ErrorInfo } from '../../core/errors';
 import type { Action, Column, Notice, Row, Table } from '../../core/sheet';
 
-/** Left out if the count is zero. */
+/** Returns a figure for a sheet, or undefined if the count is zero. */
 export function figure(count: number | undefined, one: string, many = `${one}s`) {
   return count ? ([count, count === 1 ? one : many] as const) : undefined;
 }
@@ -16,7 +16,7 @@ export function damaged(error: ErrorInfo, readable?: string, title = 'Damaged'):
   return { tone: 'bad', title, text, next, code, facts: [['What can still be read', readable]] };
 }
 
-/** A notice of the groups that have lines; undefined if none has. */
+/** Builds a notice from the groups that have lines, or returns undefined if none has. */
 export function listNotice(
   tone: Notice['tone'],
   title: string,

@@ -1,24 +1,24 @@
 import type { Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 
-/** Bytes per second by which a longer answer has more time. */
+/** The time limit grows with the size of the response at this rate. */
 const SLOWEST = 32 * 1024;
 const BLOCK = 64 * 1024;
 
 interface AnswerLimits {
-  /** Bytes. */
+  /** The maximum size in bytes. */
   size: number;
-  /** Milliseconds for an answer of a few bytes. `Infinity`: no limit */
+  /** Milliseconds for a response of a few bytes. `Infinity` means no limit. */
   time: number;
   tooLarge: () => Error;
   tooSlow: () => Error;
 }
 
 /**
- * Reads an answer that fits into memory. Its pieces are put together as they come: each kept by itself would take a hundred
- * times its size where a server sends single bytes.
+ * Reads a response into memory as text. Chunks are copied into blocks, because keeping single-byte chunks would take a
+ * hundred times their size.
  *
- * @throws `tooLarge`, `tooSlow`, what the body fails with
+ * @throws `tooLarge`, `tooSlow`, or the error of the stream
  */
 export async function readAnswer(body: Readable, limits: AnswerLimits): Promise<string> {
   const blocks: Buffer[] = [];
@@ -51,7 +51,7 @@ export async function readAnswer(body: Readable, limits: AnswerLimits): Promise<
   }
 }
 
-/** Lets go of each block once it is part of the text. */
+/** Decodes the blocks, and releases each one as soon as it is decoded. */
 function textOf(blocks: Buffer[]): string {
   const decoder = new StringDecoder('utf8');
   blocks.reverse();

@@ -4,20 +4,20 @@ import { untilCancelled } from '../../core/untilCancelled';
 
 export interface Token {
   value: string;
-  /** Milliseconds since 1970; left out where it does not say. */
+  /** Milliseconds since 1970. Omitted if the expiry is unknown. */
   expires?: number;
 }
 
-/** Asks for a new token, e.g. by logging in. Runs for all who wait for it: no single caller's signal ends it. */
+/** Requests a new token, e.g. by logging in. All waiting callers share the request, so it can't be cancelled. */
 type AskToken = () => Promise<Token>;
 
-/** A token that is got when it is first needed, and anew before it runs out. Kept in memory only. */
+/** Caches a token in memory. It is requested on first use, and again shortly before it expires. */
 export class TokenKeeper {
   #asked: Promise<Token> | undefined;
 
   /**
-   * @param margin milliseconds before its end at which a token is no longer used
-   * @param now milliseconds since 1970; tests hold time still
+   * @param margin how many milliseconds before its expiry a token is no longer used
+   * @param now milliseconds since 1970; lets tests control the time
    */
   constructor(
     private readonly ask: AskToken,
@@ -25,26 +25,26 @@ export class TokenKeeper {
     private readonly now: () => number = Date.now,
   ) {}
 
-  /** A token that holds for a while yet. Callers at the same time share one question. */
+  /** Returns a token that stays valid for a while. Concurrent callers share one request. */
   async get(signal: AbortSignal): Promise<string> {
     throwIfCancelled(signal);
     const asked = this.#asked;
     const held = await this.#next(signal);
     if (held.expires === undefined || held.expires - this.margin > this.now()) return held.value;
-    // One that was got just now and is too short-lived for the margin is used as it comes.
+    // A new token is used even if its lifetime is shorter than the margin.
     if (asked === undefined) return held.value;
     if (this.#asked === asked) this.#asked = undefined;
     return (await this.#next(signal)).value;
   }
 
-  /** It was refused: the next caller gets another. */
+  /** Discards a rejected token, so that the next caller gets a new one. */
   async drop(value: string): Promise<void> {
     const asked = this.#asked;
     const held = await asked?.catch(() => undefined);
     if (held?.value === value && this.#asked === asked) this.#asked = undefined;
   }
 
-  /** What is held or asked for. A failure is nobody's but theirs who waited for it. */
+  /** Returns the cached token or waits for the request. A failure is not cached. */
   async #next(signal: AbortSignal): Promise<Token> {
     const asked = (this.#asked ??= this.ask());
     try {
@@ -56,13 +56,13 @@ export class TokenKeeper {
   }
 }
 
-/** Of this process, by who logs in where: operations come and go, a token outlives them. */
+/** Shared within the process, by credentials and address, because a token outlives an operation. */
 const keepers = new Map<string, TokenKeeper>();
 
 /**
- * The keeper for these credentials at this address.
+ * Returns the shared cache for these credentials.
  *
- * @param credentials all that decides whose token it is; only their hash is kept
+ * @param credentials everything that identifies the login, including the address; only a hash is kept
  */
 export function sharedTokens(credentials: readonly string[], make: () => TokenKeeper): TokenKeeper {
   const key = createHash('sha256').update(JSON.stringify(credentials)).digest('hex');

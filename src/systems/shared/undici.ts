@@ -1,2 +1,3 @@
-// Loaded late by import(). A bundler gives only `default` of a late CommonJS package, so its names stand here.
+// Loaded lazily with import(). The bundler exposes only `default` of a lazily loaded CommonJS package, so this file
+// provides the named exports.
 export { buildConnector, Pool } from 'undici';

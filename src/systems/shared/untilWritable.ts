@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream';
 
-/** Resolves when a stream that was full takes more, or is closed. No listener stays on it. */
+/** Resolves when a full stream drains or closes, and then removes its listeners. */
 export function untilWritable(stream: Writable): Promise<void> {
   return new Promise((resolve) => {
     const go = (): void => {

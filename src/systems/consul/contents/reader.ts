@@ -15,15 +15,15 @@ import { KeyThing, RecordThing } from './things';
 import { contentsErrors } from '../../../core/contents/errors';
 
 const FOLDER = 'kv/';
-/** Bytes that stand in a path as they are, nearly all there are in keys. */
+/** Marks the bytes that need no escaping in a path. Most keys contain no others. */
 const PLAIN = new Uint8Array(256).fill(1, 0x20, 0x7f);
 PLAIN[0x25] = 0;
-/** What the header of a state.bin has, and more. */
+/** More than the usual size of a state.bin header. */
 const HEADER_BYTES = 64;
 /** A record is read into memory. By default, Consul accepts values of 512 KiB. */
 const MOST_RECORD_BYTES = 64 << 20;
 
-/** Reads a Consul snapshot so that one can look inside. While it is checked, its records go to the scratch. */
+/** Indexes a Consul snapshot for browsing. While it is verified, its records are written to the temporary file. */
 export class ConsulContentsReader implements ContentsReader {
   private readonly facts = new RecordFacts((buffer, start, end) =>
     this.records.key(buffer, start, end),
@@ -69,17 +69,17 @@ const NAMESPACE = 1001;
 const PARTITION = 1002;
 const VALUE = 1003;
 
-/** Notes where each record lies. Keys come in order; the few others are read once all are there. */
+/** Indexes the location of each record. Keys arrive sorted; the few other records are decoded at the end. */
 class Records implements RecordSink {
   private readonly index = new PathIndex();
   private readonly others: Place[] = [];
   private readonly keyFields: FieldTable;
-  /** The record that ends now, and where the one before it ended. */
+  /** The location of the current record, and the end of the previous one. */
   private place: Place = { offset: 0, length: 0 };
   private end = 0;
   private path = Buffer.from(FOLDER.padEnd(1024));
   private scope: RecordFields | undefined;
-  /** Bytes of the value of the key in hand. */
+  /** The size of the current key's value, in bytes. */
   private value = 0;
 
   constructor(
@@ -119,7 +119,7 @@ class Records implements RecordSink {
         next: 'You can still verify and restore the whole snapshot.',
       });
     }
-    // What the first one is told to have is the header as well.
+    // The size reported for the first record includes the file header.
     const offset = this.end === 0 ? this.header(size) : this.end;
     this.end += size;
     const length = this.end - offset;
@@ -129,7 +129,7 @@ class Records implements RecordSink {
     if (isShown(type)) this.others.push(this.place);
   }
 
-  /** A key of the record that ends now. */
+  /** Indexes the key of the current record. */
   key(buffer: Buffer, start: number, end: number): void {
     if (this.path.length < FOLDER.length + end - start) {
       this.path = Buffer.concat([this.path], 2 * (FOLDER.length + end - start));
@@ -162,7 +162,7 @@ class Records implements RecordSink {
     try {
       return recordValue(begin).end;
     } catch (error) {
-      // A later version may have more to say there.
+      // A later Consul version may write a longer header.
       if (size <= HEADER_BYTES) throw error;
       return recordValue(this.scratch.read(0, size)).end;
     }

@@ -1,25 +1,26 @@
 import { snapshotErrors } from '../../shared/snapshotErrors';
 
-/** A value as msgpack has it. Texts and bytes are one kind: the dialect that Consul writes does not tell them apart. */
+/** A decoded msgpack value. Strings and bytes are both buffers, because Consul's dialect does not distinguish them. */
 export type RecordValue = null | boolean | number | bigint | Buffer | RecordValue[] | RecordFields;
 
-/** Deeper than anything Consul writes, as for the walker that has passed the record. */
+/** Deeper than anything Consul writes. The record walker has the same limit. */
 const MAX_DEPTH = 64;
 
-/** A map, as every record but a few is one. */
+/** A decoded map. Almost all records are maps. */
 export type RecordFields = { [field: string]: RecordValue };
 
-/** Consul names fields by texts only; what is none has a name all the same. */
+/** Makes a field name from a map key that is not a string. Consul itself writes only string keys. */
 function nameOf(value: RecordValue): string {
   const name = JSON.stringify(value, (_, one: unknown) =>
     typeof one === 'bigint' ? String(one) : one,
   );
-  // Names inside of names are escaped again, which doubles their length at each level.
+  // Nested keys are escaped again, which doubles their length at each level.
   return name.slice(0, 1024);
 }
 
 /**
- * Decodes one value (msgpack specification, "Formats"). Buffers in it are parts of `bytes`; `end` is where it ends.
+ * Decodes one value (msgpack specification, "Formats") and returns it with its end offset. Its buffers share memory
+ * with `bytes`.
  *
  * @throws `snapshot.badRecord`
  */
@@ -94,7 +95,7 @@ export function recordValue(bytes: Buffer, start = 0): { value: RecordValue; end
         return extension(tag);
     }
   };
-  /** Its bytes without their type: Consul has none but times. */
+  /** Returns the data of an extension without its type: Consul uses extensions only for times. */
   const extension = (tag: number): Buffer => {
     if (tag === 0xc1) throw bad();
     const length = tag >= 0xd4 ? 2 ** (tag - 0xd4) : unsigned(2 ** (tag - 0xc7));
@@ -105,7 +106,7 @@ export function recordValue(bytes: Buffer, start = 0): { value: RecordValue; end
   return { value: decoded, end: at };
 }
 
-/** Writes a number of 32 bits as Go does, in as few digits as tell it from others: 66.67, not 66.66999816894531. */
+/** Rounds a 32-bit float to the fewest digits that identify it, as Go does: 66.67, not 66.66999816894531. */
 function shortest(value: number): number {
   for (let digits = 1; digits < 9; digits++) {
     const short = Number(value.toPrecision(digits));

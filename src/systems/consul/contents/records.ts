@@ -3,25 +3,25 @@ import { pathPart } from '../../../core/contents/pathName';
 import { recordValue } from './recordValue';
 import type { RecordFields, RecordValue } from './recordValue';
 
-/** What a record is in the tree. */
+/** A record as it appears in the contents tree. */
 export interface ConsulRecord {
   path: string;
   kind: string;
-  /** In the words of Consul's API. */
+  /** Uses the field names of Consul's API. */
   value: RecordFields;
 }
 
-/** Where a kind of record stands, and what of it is the thing itself. */
+/** Returns the folder and the path segments of a record, and optionally the fields to show. */
 type Shape = (record: RecordFields) => [kind: string, names: RecordValue[], value?: RecordFields];
 
 /**
- * By type (hashicorp/consul agent/structs/structs.go, MessageType). What is not here is Consul's own: indexes,
+ * By record type (hashicorp/consul agent/structs/structs.go, MessageType). Other types are internal: indexes,
  * coordinates, tombstones, the CA.
  */
 const SHAPES: Readonly<Record<number, Shape>> = {
   0: registration,
   3: ({ ID = null }) => ['session', [ID]],
-  // Tokens from before 1.4 have no other name than their secret.
+  // Tokens from before 1.4 are identified only by their secret.
   4: ({ ID = null, ...token }) => ['acl/token', [hashOf(ID)], { ...token, SecretID: ID }],
   7: ({ Name = null, ID = null }) => ['query', [textOf(Name) === '' ? ID : Name]],
   12: (intention) => ['intention', [endOf(intention, 'Source'), endOf(intention, 'Destination')]],
@@ -36,15 +36,15 @@ const SHAPES: Readonly<Record<number, Shape>> = {
   27: ({ Name = null }) => ['acl/method', [Name]],
 };
 
-/** Whether such records stand in the tree; keys do besides. */
+/** Whether records of this type appear in the tree. Keys are handled separately. */
 export function isShown(type: number): boolean {
   return SHAPES[type] !== undefined;
 }
 
 /**
- * Reads a record that `isShown`.
+ * Decodes a record whose type passes `isBrowsableType`.
  *
- * @param bytes with its type
+ * @param bytes including the type byte
  * @throws `snapshot.badRecord`
  */
 export function consulRecord(bytes: Buffer): ConsulRecord {
@@ -55,13 +55,15 @@ export function consulRecord(bytes: Buffer): ConsulRecord {
   return { path: scopeOf(fields) + path, kind: folder.split('/').at(-1) ?? '', value };
 }
 
-/** An end of an intention as Consul's own tool names it: `web`, in a namespace of Enterprise `team/web`. */
+/**
+ * Names the source or destination of an intention like the Consul CLI: `web`, or `team/web` in an Enterprise namespace.
+ */
 function endOf(intention: RecordFields, end: 'Source' | 'Destination'): RecordValue {
   const [space, name] = [`${end}NS`, `${end}Name`].map((field) => textOf(intention[field] ?? null));
   return Buffer.from(!space || space === 'default' ? (name ?? '') : `${space}/${name ?? ''}`);
 }
 
-/** Consul writes one record a node, one a service, one a check (fsm/snapshot_ce.go, persistNodes). */
+/** Consul writes one record for each node, service and check (fsm/snapshot_ce.go, persistNodes). */
 function registration(record: RecordFields): ReturnType<Shape> {
   const { Service, Check, Checks, NodeMeta, SkipNodeUpdate: _, Token: __, ...node } = record;
   const name = node['Node'] ?? null;
@@ -72,14 +74,17 @@ function registration(record: RecordFields): ReturnType<Shape> {
   }
   const check = Check ?? (Array.isArray(Checks) ? Checks[0] : undefined);
   if (check) {
-    // What it printed last is another each time it runs.
+    // The output of a check changes with every run.
     const { Output: ___, ...rest } = fieldsOf(check);
     return ['check', [name, rest['CheckID'] ?? null], rest];
   }
   return ['node', [name], { ...node, Meta: NodeMeta ?? null }];
 }
 
-/** All of it stands in bytes, its kind first (structs/config_entry.go, MarshalBinary). Some have bytes in these, too. */
+/**
+ * A configuration entry is msgpack nested in a byte string, with its kind first (structs/config_entry.go,
+ * MarshalBinary). Some entries are nested twice.
+ */
 function configEntry(bytes: Buffer): RecordFields {
   const { value } = recordValue(bytes, 1);
   if (!Buffer.isBuffer(value)) return fieldsOf(value);
@@ -90,12 +95,12 @@ function configEntry(bytes: Buffer): RecordFields {
     const entry = Buffer.isBuffer(Entry) ? recordValue(Entry).value : Entry;
     return { ...fieldsOf(entry), Kind: kind.value };
   } catch {
-    // What a later version may write otherwise hides nothing else.
+    // An unknown encoding of a later version must not hide the other records.
     return { Bytes: value };
   }
 }
 
-/** Partitions and namespaces of Enterprise, and what a peer exports to us, have names of their own. */
+/** Returns the path prefix for an Enterprise partition or namespace, or for a peer. */
 export function scopeOf(record: RecordFields): string {
   const scopes = [
     ['partition', 'Partition'],
@@ -119,7 +124,7 @@ function hashOf(secret: RecordValue): Buffer {
   return Buffer.from(`secret-${hash.slice(0, 16)}`);
 }
 
-/** A text, a time or bytes in base64, as the API has them. */
+/** Formats a value like the API: as text, as a time, or as base64. */
 export function textOf(value: RecordValue): string {
   if (!Buffer.isBuffer(value)) return typeof value === 'object' ? '' : String(value);
   const text = value.toString('utf8');
@@ -127,7 +132,7 @@ export function textOf(value: RecordValue): string {
   return Buffer.from(text).equals(value) ? text : value.toString('base64');
 }
 
-/** Seconds since the year 1, and nanoseconds (Go's `Time.MarshalBinary`). */
+/** Decodes Go's `Time.MarshalBinary`: seconds since the year 1, and nanoseconds. */
 function timeOf(bytes: Buffer): string {
   const seconds = Number(bytes.readBigInt64BE(1) - 62_135_596_800n);
   const time = new Date(seconds * 1000);

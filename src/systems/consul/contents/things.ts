@@ -14,7 +14,7 @@ export class KeyThing implements Thing {
   readonly secret = false;
   private decoded: RecordFields | undefined;
 
-  /** @param record with its type */
+  /** @param record including the type byte */
   constructor(
     readonly path: string,
     private readonly record: Buffer,
@@ -24,7 +24,7 @@ export class KeyThing implements Thing {
     return this.value.length;
   }
 
-  /** Who holds its lock is none of its content. */
+  /** Ignores the lock session, which is not part of the content. */
   get fingerprint(): string {
     return `${hash('sha256', this.value, 'base64')} ${textOf(this.fields['Flags'] ?? 0)}`;
   }
@@ -45,7 +45,7 @@ export class KeyThing implements Thing {
     return Promise.resolve({ bytes: this.value, facts: this.facts });
   }
 
-  /** As `consul kv export` has it (hashicorp/consul command/kv/impexp/kvimpexp.go). */
+  /** Uses the format of `consul kv export` (hashicorp/consul command/kv/impexp/kvimpexp.go). */
   exported(): object {
     const { Key = null, Flags = 0 } = this.fields;
     if (typeof Flags === 'bigint') {
@@ -68,12 +68,12 @@ export class KeyThing implements Thing {
   }
 }
 
-/** Everything else: what the API says of it, as JSON. */
+/** Any record other than a key, shown as the JSON of the API. */
 export class RecordThing implements Thing {
   private readonly read: ConsulRecord;
   private masked: string | undefined;
 
-  /** @param record with its type */
+  /** @param record including the type byte */
   constructor(
     readonly path: string,
     record: Buffer,
@@ -122,7 +122,7 @@ export class RecordThing implements Thing {
   private json(secrets: boolean): string {
     const { value, kind } = this.read;
     const { CreateIndex: _, ModifyIndex: __, ...rest } = value;
-    // Only of configuration entries a zero can be another thing than nothing.
+    // Only in configuration entries can zero mean something other than "not set".
     const plain = plainOf(rest, { secrets, zeros: kind === 'config', free: false });
     return `${JSON.stringify(plain ?? {}, null, 2)}\n`;
   }
@@ -140,7 +140,7 @@ function factsOf(fields: RecordFields, names: readonly string[]): Content['facts
   return Object.fromEntries(known);
 }
 
-/** Fields that hold what people wrote themselves, where everything counts. */
+/** Fields with user-defined content, in which empty values matter too. */
 const FREE = new Set(['Config', 'Header', 'Meta', 'Opaque', 'TaggedAddresses']);
 const SECRET = /(SecretID|Token|Secret|Password|ServiceAccountJWT|PrivateKey|Authorization)$/i;
 const DURATION = /(After|Delay|Interval|Timeout|TTL)$/;
@@ -150,19 +150,20 @@ interface Way {
   secrets: boolean;
   /** Keeps 0 and false. */
   zeros: boolean;
-  /** Inside what people wrote. */
+  /** True inside a field with user-defined content. */
   free: boolean;
 }
 
 /**
- * As the API says it, in an order of its own. What is empty is left out, as later versions have more that may be.
+ * Converts a value to the JSON form of the API, with sorted fields. Empty fields are omitted, because later versions
+ * add more of them.
  *
- * @param field whose value it is
+ * @param field the name of the field that has this value
  */
 function plainOf(value: RecordValue, way: Way, field = ''): unknown {
   const { zeros, free, secrets } = way;
   if (Array.isArray(value)) {
-    // An empty item counts, unlike an empty field.
+    // Empty array items are kept, unlike empty fields.
     const items = value.map(
       (item) => plainOf(item, way, field) ?? plainOf(item, { ...way, free: true }),
     );
@@ -191,7 +192,7 @@ function plainOf(value: RecordValue, way: Way, field = ''): unknown {
     : value;
 }
 
-/** Nanoseconds as Go writes them: `1m30s`. */
+/** Formats nanoseconds like Go: `1m30s`. */
 function durationOf(nanoseconds: number): string {
   const seconds = nanoseconds / 1e9;
   if (seconds < 1) return seconds < 1e-3 ? `${nanoseconds / 1e3}µs` : `${nanoseconds / 1e6}ms`;

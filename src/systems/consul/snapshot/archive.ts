@@ -12,12 +12,12 @@ import { RecordWalker } from './recordWalker';
 const MAX_SUMS_BYTES = 64 * 1024;
 
 /**
- * Reads a SHA256SUMS as Consul does: lines `<64 hex>  <name>`, in any order
- * (hashicorp/consul snapshot/archive.go, DecodeAndVerify).
+ * Parses SHA256SUMS like Consul: lines of `<64 hex>  <name>`, in any order (hashicorp/consul snapshot/archive.go,
+ * DecodeAndVerify).
  *
- * @param names the members that must be listed, and no other
- * @returns pairs of name and lower-case hex; a name may come twice, and then both have to match
- * Throws `snapshot.badSums`.
+ * @param names exactly the members that must be listed
+ * @returns pairs of name and lower-case hex. If a name appears twice, both checksums must match.
+ * @throws `snapshot.badSums`
  */
 function parseSums(bytes: Buffer, names: readonly string[]): [string, string][] {
   const lines = bytes.toString('latin1').replace(/\n$/, '').split('\n');
@@ -49,7 +49,7 @@ function parseSums(bytes: Buffer, names: readonly string[]): [string, string][] 
 
 const PRODUCTS = { nomad: 'a Nomad', vault: 'a Vault or OpenBao' } as const;
 
-/** Reads a Consul state.bin as its bytes come, once it is sure that it is Consul's. */
+/** Reads a state.bin as a stream, after checking that Consul wrote it. */
 export class StateReader {
   private readonly walker: RecordWalker;
   private head: Buffer | undefined = Buffer.alloc(0);
@@ -67,7 +67,7 @@ export class StateReader {
     return this.walker.walked;
   }
 
-  /** Takes `buffer[start, end)`. Throws `snapshot.otherProduct`, `snapshot.badRecord`. */
+  /** Reads `buffer[start, end)`. Throws `snapshot.otherProduct`, `snapshot.badRecord`. */
   push(buffer: Buffer, start: number, end: number): void {
     if (this.head === undefined) {
       this.walker.push(buffer, start, end);
@@ -84,7 +84,7 @@ export class StateReader {
     this.walker.push(buffer, take, end);
   }
 
-  /** All bytes came. Throws `snapshot.badRecord` where the last record is not complete. */
+  /** Ends the input. Throws `snapshot.badRecord` if the last record is incomplete. */
   finish(): void {
     if (this.size === 0) refuseOtherProducts(Buffer.alloc(0));
     this.walker.finish();
@@ -117,9 +117,9 @@ const OTHER_TYPES: Readonly<Record<Exclude<TarEntryType, 'file'>, string>> = {
 };
 
 /**
- * Checks the three members of a Raft snapshot as the tar reader hands them over (hashicorp/consul
- * snapshot/archive.go): hashes each, walks state.bin's records, compares with meta.json and SHA256SUMS.
- * Damage inside a member is told at the end, so that a wrong checksum is named as the cause it is.
+ * Verifies the three members of a Raft snapshot (hashicorp/consul snapshot/archive.go): hashes them, walks the records
+ * of state.bin, and compares with meta.json and SHA256SUMS. Damage inside a member is reported at the end, so that a
+ * wrong checksum takes precedence.
  */
 export class SnapshotArchive implements TarListener {
   /** Known once meta.json was read. */
@@ -131,7 +131,7 @@ export class SnapshotArchive implements TarListener {
   private smallFill = 0;
   private current = '';
   private hash: Hash = createHash('sha256');
-  /** Hex of the members that came whole. */
+  /** The SHA-256 of each complete member, in hex. */
   private readonly sums = new Map<string, string>();
   private listed = Buffer.alloc(0);
   private damage: Error | undefined;
@@ -188,8 +188,7 @@ export class SnapshotArchive implements TarListener {
   }
 
   /**
-   * All members came. Throws `snapshot.missingMember`, `badSums`, `badChecksum`, or what was found
-   * damaged inside a member.
+   * Ends the input. Throws `snapshot.missingMember`, `badSums`, `badChecksum`, or the error for damage inside a member.
    */
   finish(): void {
     const missing = MEMBERS.find((name) => !this.sums.has(name));
@@ -220,7 +219,7 @@ export class SnapshotArchive implements TarListener {
     });
   }
 
-  /** Runs a check whose failure a wrong checksum may explain; false when it failed. */
+  /** Runs a check and defers its error, which a wrong checksum may explain. Returns false if it failed. */
   private attempt(check: () => void): boolean {
     try {
       check();

@@ -9,8 +9,8 @@ import type { RecordSink } from './recordTypes';
 import { reportOf } from './report';
 
 /**
- * Reads a Consul snapshot in one pass and constant memory while its bytes go by: gzip, tar, members, checksums, every
- * record. Chunks are kept until they are unpacked: don't reuse them.
+ * Reads a Consul snapshot in one pass and constant memory: gzip, tar, members, checksums and every record. Don't reuse
+ * chunks: they are kept until they are decompressed.
  */
 export class SnapshotReader {
   private readonly archive: SnapshotArchive;
@@ -23,12 +23,12 @@ export class SnapshotReader {
     this.gunzip = new Gunzip((piece) => this.tar.push(piece));
   }
 
-  /** What meta.json says, with nothing rounded; undefined before it came. */
+  /** The exact values of meta.json, or undefined until it has been read. */
   get meta(): RaftMeta | undefined {
     return this.archive.meta;
   }
 
-  /** Bytes of records that were read, and of the file that were taken. */
+  /** The bytes of records read (`walked`), and the bytes of the file consumed (`taken`). */
   get bytes(): { walked: number; taken: number } {
     return { walked: this.archive.walked, taken: this.gunzip.bytesIn };
   }
@@ -37,7 +37,7 @@ export class SnapshotReader {
     return this.gunzip.push(chunk);
   }
 
-  /** Resolves only when all of it was whole. */
+  /** Resolves only if the snapshot is intact. */
   async finish(): Promise<void> {
     await this.gunzip.finish();
     this.tar.finish();
@@ -49,7 +49,7 @@ export class SnapshotReader {
   }
 }
 
-/** Checks records of a Consul, and says what came with them. */
+/** A checker of Consul records that also provides their meta.json. */
 export interface RecordChecker extends SnapshotChecker {
   readonly meta: RaftMeta | undefined;
   partial(): SnapshotReport;
@@ -61,7 +61,7 @@ export class RaftChecker implements RecordChecker {
   private readonly reader: SnapshotReader;
   private result: Promise<SnapshotReport> | undefined;
 
-  /** @param onKey told of every key with the size of its record, in the snapshot's order */
+  /** @param onKey called for every key with the size of its record, in snapshot order */
   constructor(onKey?: KeyListener) {
     this.facts = new RecordFacts(onKey);
     this.reader = new SnapshotReader(this.facts);

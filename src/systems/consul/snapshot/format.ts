@@ -3,21 +3,20 @@ import type { FileKind, FormatInfo } from '../../../core/ports';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { TarReader, type TarListener } from '../../shared/tar/tarReader';
 
-/** Whose records a state.bin holds. */
+/** The product that wrote a state.bin. */
 type StateProduct = 'consul' | 'nomad' | 'vault' | 'unknown';
 
-/** Bytes of a state.bin that tell whose it is. */
+/** The number of bytes needed to detect the product of a state.bin. */
 export const STATE_HEAD_BYTES = 16;
 
 const LAST_INDEX = Buffer.from('\xa9LastIndex', 'latin1');
 
 /**
- * Tells the products that share this archive apart by how their records begin. Consul writes a
- * header `{LastIndex}` (agent/consul/fsm/snapshot.go); Nomad one without fields (nomad/fsm.go,
- * snapshotHeader); Vault and OpenBao length-delimited protobuf entries whose first field is the
- * key (sdk/physical, StorageEntry; physical/raft/fsm.go).
+ * Detects the product from the start of a state.bin. Consul writes a header `{LastIndex}`
+ * (agent/consul/fsm/snapshot.go). Nomad writes an empty header (nomad/fsm.go, snapshotHeader). Vault and OpenBao write
+ * length-delimited protobuf entries that start with the key (sdk/physical, StorageEntry; physical/raft/fsm.go).
  *
- * @param head the first bytes, `STATE_HEAD_BYTES` where there are as many
+ * @param head the first `STATE_HEAD_BYTES`, or fewer for a shorter file
  */
 export function stateProduct(head: Buffer): StateProduct {
   const first = head[0] ?? 0;
@@ -54,12 +53,12 @@ type Archive = keyof typeof ARCHIVES;
 
 const MEMBERS: readonly string[] = ['meta.json', 'state.bin', 'SHA256SUMS'];
 
-/** What `consul snapshot save` writes, Enterprise included: a packed tar around `state.bin`. */
+/** The format of `consul snapshot save`, including Enterprise: a gzipped tar with `state.bin`. */
 export const consulFiles: FormatInfo = {
   id: 'consul',
   ending: '.snap',
   packing: 'gzip',
-  // A server's own state.bin has too general a name to be opened so by default.
+  // The name state.bin is too generic to open with this editor by default.
   editors: ['clusterBackup.snapshot', 'clusterBackup.raftState'],
   identify(head, name) {
     if (head[0] === 0x1f && head[1] === 0x8b) {
@@ -73,23 +72,23 @@ export const consulFiles: FormatInfo = {
 
 function stateKind(head: Buffer, name: string): FileKind | undefined {
   const product = stateProduct(head.subarray(0, STATE_HEAD_BYTES));
-  // The beginnings of the others are too plain to trust without the name.
+  // The first bytes of the other products are too generic without the file name.
   if (product === 'unknown' || (product !== 'consul' && name !== 'state.bin')) return undefined;
   const title = `${product.charAt(0).toUpperCase()}${product.slice(1)}`;
   return { id: `${product}State`, title: `state.bin of a ${title} server's Raft folder` };
 }
 
-/** Looks into a gzip file: the tar members it begins with, and how state.bin begins. */
+/** Detects the product of a gzip file from its first tar members and the start of state.bin. */
 function archiveOf(bytes: Buffer): Archive | undefined {
   let found: Archive | undefined;
-  // In growing steps: a little is mostly enough, and zlib gives nothing of an input with damage in it.
+  // Use growing prefixes: a short one is usually enough, and zlib returns nothing for input that contains damage.
   for (const length of [2 ** 11, 2 ** 14, 2 ** 16]) {
     const finder = new ProductFinder();
     const tar = new TarReader(finder, { what: 'The file' });
     try {
       tar.push(gunzipSync(bytes.subarray(0, length), { finishFlush: constants.Z_SYNC_FLUSH }));
     } catch {
-      // No tar, or damaged from here on: what came until here decides.
+      // Not a tar, or damaged from here on: decide by what was read so far.
       return finder.members === 0 ? found : finder.product;
     }
     found = finder.product;
@@ -98,7 +97,7 @@ function archiveOf(bytes: Buffer): Archive | undefined {
   return found;
 }
 
-/** What the members of an archive say of its product. */
+/** Detects the product from the members of an archive. */
 class ProductFinder implements TarListener {
   members = 0;
   private readonly head: Buffer[] = [];

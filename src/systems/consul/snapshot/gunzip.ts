@@ -1,21 +1,21 @@
 import { createGunzip } from 'node:zlib';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 
-/** So much that zlib has work while the other thread hashes, encrypts and walks what it gave before. */
+/** Large enough to keep zlib busy while the other thread hashes, encrypts and walks the previous output. */
 const OUTPUT_BYTES = 1024 * 1024;
-/** Input taken in but not yet unpacked, before `push` holds the caller back. */
+/** The maximum of unprocessed input before `push` makes the caller wait. */
 const MAX_PENDING_BYTES = 1024 * 1024;
 const MAX_SLICE_BYTES = 256 * 1024;
 const MIN_SLICE_BYTES = 1024;
-/** Input in a row that unpacks to nothing: a name in the header, empty blocks or empty members. */
+/** The maximum of consecutive input without output: a name in the header, empty blocks or empty members. */
 const MAX_EMPTY_BYTES = 4 * 1024 * 1024;
-/** How a gzip file begins; no tar does. */
+/** The first bytes of a gzip file. No tar starts with them. */
 const GZIP = [0x1f, 0x8b] as const;
 
 /**
- * Unpacks a gzip stream on the thread pool, and hands each piece over while the next one is being
- * unpacked: the consumer's work and zlib's run side by side. Strict about what stands behind the end.
- * How well the content packs does not matter (300 MB of zeros in 335 kB are a healthy store): nothing is kept of it.
+ * Decompresses a gzip stream on the thread pool, in parallel with the consumer of its output. Rejects data after the
+ * end of the stream. There is no limit on the compression ratio, because no output is kept, and a valid store can have
+ * 300 MB of zeros in 335 kB.
  */
 export class Gunzip {
   private readonly zlib = createGunzip({ chunkSize: OUTPUT_BYTES });
@@ -29,14 +29,14 @@ export class Gunzip {
   private readonly queue: Buffer[] = [];
   private readonly waiting: { resolve: () => void; reject: (error: Error) => void }[] = [];
 
-  /** @param onOutput takes each piece; what it throws ends the stream */
+  /** @param onOutput receives each chunk; if it throws, the stream fails */
   constructor(private readonly onOutput: (piece: Buffer) => void) {
     this.zlib.on('data', (piece: Buffer) => {
-      // What the probe unpacks to is none of the file's content.
+      // Output caused by the probe is not part of the file.
       if (this.probing) return;
       this.consumedAtOutput = this.consumed;
       this.queue.push(piece);
-      // Not now: zlib starts on the next piece once this event is over.
+      // Deferred, because zlib starts the next chunk only after this event handler returns.
       queueMicrotask(() => this.drain());
     });
     this.zlib.on('error', (error: NodeJS.ErrnoException) => {
@@ -48,17 +48,17 @@ export class Gunzip {
     });
   }
 
-  /** Bytes given to it so far. */
+  /** The number of compressed bytes received so far. */
   get bytesIn(): number {
     return this.taken;
   }
 
-  /** Takes the next bytes (and keeps them). Resolves when there is room for more. */
+  /** Queues a chunk without copying it. Resolves when there is room for more. */
   async push(chunk: Uint8Array): Promise<void> {
     if (this.error) throw this.error;
     if (chunk.length === 0) return;
     if (this.ended) throw this.fail(trailing());
-    // Zlib loses the output of the call that finds damage, so the first calls are small.
+    // Zlib loses the output of the call that finds damage, so the first slices are small.
     for (let at = 0; at < chunk.length;) {
       const wish = Math.max(MIN_SLICE_BYTES, Math.min(MAX_SLICE_BYTES, this.taken >>> 4));
       const slice = chunk.subarray(at, at + wish);
@@ -73,16 +73,16 @@ export class Gunzip {
       });
     }
     if (this.taken - this.consumed > MAX_PENDING_BYTES) await this.wait();
-    // What was unpacked by now may already be known to be damaged.
+    // The output so far may already have been rejected.
     this.throwIfFailed();
   }
 
-  /** Resolves when all was handed over and the gzip stream is whole. */
+  /** Resolves when all output has been delivered and the gzip stream is complete. */
   async finish(): Promise<void> {
     while (this.consumed < this.taken) await this.wait();
     this.throwIfFailed();
-    // Zlib silently stops at a zero byte behind the end. That serves as a probe, too: it is left
-    // alone where the stream is whole, and taken where something is still to come.
+    // Zlib silently stops at a zero byte after the end of the stream. This also serves as a probe: a zero byte is
+    // consumed only if the stream is incomplete.
     if (this.zlib.bytesWritten < this.taken) throw this.fail(trailing());
     this.drain();
     this.throwIfFailed();
@@ -92,7 +92,7 @@ export class Gunzip {
     if (this.zlib.bytesWritten > this.taken) throw this.fail(this.truncated());
   }
 
-  /** Lets go of everything; whoever waits is rejected. */
+  /** Releases zlib and rejects all waiting calls. */
   destroy(error: Error): void {
     this.fail(error);
   }

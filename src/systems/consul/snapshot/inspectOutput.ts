@@ -3,22 +3,20 @@ import type { SnapshotReport } from '../../../core/ports';
 import type { KeyRows } from './keyStats';
 import type { RaftMeta } from './meta';
 
-/** All that `consul snapshot inspect` tells. */
+/** The data that `consul snapshot inspect` prints. */
 export interface Inspection {
   report: SnapshotReport;
-  /** As meta.json has it, nothing rounded; undefined where a damaged file did not yield it. */
+  /** The exact values of meta.json, or undefined if damage made it unreadable. */
   meta: RaftMeta | undefined;
-  /** Undefined where they were not asked for. */
+  /** Undefined unless key statistics were requested. */
   keys: KeyRows | undefined;
 }
 
-/** Texts as Go's standard library writes them, where output has to equal a Go program's. */
-
 /**
- * A string as encoding/json writes it: `<`, `>`, `&`, U+2028 and U+2029 escaped, and every byte
- * that is no UTF-8 as `\ufffd`.
+ * Quotes a string like Go's encoding/json: escapes `<`, `>`, `&`, U+2028 and U+2029, and writes each invalid UTF-8 byte
+ * as `\ufffd`.
  *
- * @param bytes the string's bytes, one character each
+ * @param bytes the bytes of the string, one character each
  */
 export function goJsonString(bytes: string): string {
   let text = '"';
@@ -40,10 +38,10 @@ function escaped(rune: string): string {
   return isEscaped ? `\\u${rune.charCodeAt(0).toString(16).padStart(4, '0')}` : rune;
 }
 
-/** Stands for a byte that is no UTF-8; a lone surrogate, so that no real text holds it. */
+/** Marks an invalid UTF-8 byte. It is a lone surrogate, which valid text never contains. */
 const INVALID = '\ud800';
 
-/** The characters of UTF-8 bytes, Go's way: each byte that fits nowhere counts for itself. */
+/** Decodes UTF-8 like Go: each invalid byte counts as one character. */
 function* goRunes(bytes: string): Generator<string> {
   const buffer = Buffer.from(bytes, 'latin1');
   for (let at = 0; at < buffer.length;) {
@@ -72,14 +70,14 @@ export function goByteSize(bytes: number): string {
     value /= 1024;
     unit++;
   }
-  // Go rounds a half to the even digit, toFixed away from zero; of a binary fraction only .25 differs.
+  // Go rounds halves to even, `toFixed` away from zero. Among binary fractions, only .25 differs.
   const rounded = value % 1 === 0.25 ? Math.floor(value) + 0.2 : value;
   return rounded.toFixed(1).replace(/\.0$/, '') + (units[unit] ?? '');
 }
 
 /**
- * Aligns text as text/tabwriter does with spaces and no flags: a cell ends with a tab, a column is a
- * run of lines that have such a cell there, and what follows the last tab of a line has no column.
+ * Aligns text like Go's text/tabwriter with spaces and no flags. A tab ends a cell, and a column is a run of lines with
+ * a cell at that position. Text after the last tab is in no column.
  */
 export function alignColumns(text: string, minWidth: number, padding: number): string {
   const lines = text.split('\n').map((line) => line.split('\t'));
@@ -108,7 +106,7 @@ export function alignColumns(text: string, minWidth: number, padding: number): s
     .join('\n');
 }
 
-/** Go counts characters, whatever their width on the screen. */
+/** Counts code points like Go, regardless of their width on screen. */
 function runes(text: string): number {
   return Array.from(text).length;
 }
@@ -123,9 +121,9 @@ interface Row {
 const INDENT = '   ';
 
 /**
- * Exactly what `consul snapshot inspect -format=json` prints (command/snapshot/inspect/formatter.go),
- * without the line end. `StatsKV` is null unless keys were asked for and there are some.
- * Throws `snapshot.badMeta` for a damaged file that did not yield its meta.json.
+ * Returns exactly the output of `consul snapshot inspect -format=json` (command/snapshot/inspect/formatter.go), without
+ * the final newline. `StatsKV` is null unless keys were requested and exist. Throws `snapshot.badMeta` if meta.json was
+ * unreadable.
  */
 export function toInspectJson(inspection: Inspection): string {
   const { id, size, index, term, version } = metaOf(inspection);
@@ -149,9 +147,8 @@ export function toInspectJson(inspection: Inspection): string {
 }
 
 /**
- * What `consul snapshot inspect` prints for people, without the last line end. Control characters in
- * names show as `\xNN`, so that no key writes to a terminal.
- * Throws `snapshot.badMeta` like `toInspectJson`.
+ * Returns the text output of `consul snapshot inspect`, without the final newline. Control characters in names become
+ * `\xNN`, so that a key can't control the terminal. Throws `snapshot.badMeta` like `toInspectJson`.
  */
 export function toInspectPretty(inspection: Inspection): string {
   const { id, size, index, term, version } = metaOf(inspection);
@@ -186,7 +183,7 @@ function table(rows: readonly Row[]): string {
   return `[\n${indent}${objects.join(`,\n${indent}`)}\n${INDENT}]`;
 }
 
-/** As Go's json.MarshalIndent writes it. @param level how deep the object stands */
+/** Formats an object like Go's json.MarshalIndent. @param level the nesting depth */
 function object(level: number, members: readonly [string, string][]): string {
   const indent = INDENT.repeat(level + 1);
   const lines = members.map(([name, value]) => `${indent}"${name}": ${value}`);

@@ -2,7 +2,7 @@ import type { KeysQuery } from '../../../core/ports';
 
 /** A row of keys that share a prefix. */
 interface KeyRow {
-  /** The prefix as text; bytes that are no UTF-8 show as U+FFFD. */
+  /** The prefix as text. Invalid UTF-8 appears as U+FFFD. */
   name: string;
   /** The prefix's bytes, one character each. */
   bytes: string;
@@ -12,7 +12,7 @@ interface KeyRow {
 }
 
 export interface KeyRows {
-  /** Larger first, then by name. */
+  /** Sorted by size, descending, then by name. */
   rows: KeyRow[];
   totalRows: number;
   totalCount: number;
@@ -22,8 +22,8 @@ export interface KeyRows {
 const SLASH = 0x2f;
 
 /**
- * Adds up records by their keys' first parts, as `consul snapshot inspect -kvdetails` does
- * (hashicorp/consul command/snapshot/inspect/snapshot_inspect.go, kvEnhance).
+ * Sums up records by key prefix, like `consul snapshot inspect -kvdetails` (hashicorp/consul
+ * command/snapshot/inspect/snapshot_inspect.go, kvEnhance).
  */
 export class KeyStats {
   private readonly buckets = new Map<string, { count: number; sum: number }>();
@@ -31,7 +31,7 @@ export class KeyStats {
   private readonly filter: Buffer;
   private totalCount = 0;
   private totalSum = 0;
-  /** Keys come in order, so the next one mostly falls into the same bucket. */
+  /** Keys are sorted, so the next key usually has the same bucket. */
   private last: { count: number; sum: number } | undefined;
   private lastPrefix = Buffer.alloc(256);
   private lastLength = 0;
@@ -106,7 +106,7 @@ function startsWith(
   length: number,
 ): boolean {
   if (end - start < length) return false;
-  // From behind: neighbours in order differ at the end.
+  // Compare from the end, where neighboring sorted keys usually differ.
   for (let i = length - 1; i >= 0; i--) if (buffer[start + i] !== prefix[i]) return false;
   return true;
 }

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 
-/** Largest meta.json that is read; real ones have a few hundred bytes a server. */
+/** Real files have a few hundred bytes for each server. */
 export const MAX_META_BYTES = 1024 * 1024;
 
 const uint64 = z
@@ -29,7 +29,7 @@ const schema = z.object({
   CRC: z.string().nullish(),
 });
 
-/** What a snapshot says of itself (hashicorp/raft snapshot.go, SnapshotMeta). */
+/** The metadata of a snapshot (hashicorp/raft snapshot.go, SnapshotMeta). */
 export interface RaftMeta {
   version: number;
   id: string;
@@ -38,7 +38,7 @@ export interface RaftMeta {
   /** Bytes of state.bin. */
   size: number;
   servers: { id: string; address: string; voter: boolean }[];
-  /** When it was taken, where the id says so. */
+  /** When the snapshot was taken, if its ID contains the time. */
   time: Date | undefined;
   crc: string | undefined;
 }

@@ -13,14 +13,14 @@ import {
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { keptName, SmallRecords } from './smallRecords';
 
-/** Told of each key. `buffer[start, end)` is only lent. @param size bytes of the whole record */
+/** Called for each key. `buffer[start, end)` is valid only during the call. @param size bytes of the whole record */
 export type KeyListener = (buffer: Buffer, start: number, end: number, size: number) => void;
 
-/** Names kept for comparing; beyond it only numbers are. */
+/** The maximum number of names kept for comparisons. Further ones are only counted. */
 const MAX_NAMES = 100_000;
 const MAX_LISTED = 10_000;
 const MAX_KEY_BYTES = 4096;
-/** The check that every node with an agent has, and no other node. */
+/** Exactly the nodes that have an agent have this check. */
 const AGENT_CHECK = 'serfHealth';
 const NOTHING = Buffer.alloc(0);
 
@@ -55,7 +55,10 @@ const REGISTRATION_FIELDS = fieldTable(
   ],
 );
 
-/** Counts records by type, and gathers what a restore plan and a restore check need. No secrets. */
+/**
+ * Counts records by type, and collects the facts for the restore plan and the check after a restore. Collects no
+ * secrets.
+ */
 export class RecordFacts implements RecordSink {
   private readonly counts = new Float64Array(256);
   private readonly sums = new Float64Array(256);
@@ -68,16 +71,16 @@ export class RecordFacts implements RecordSink {
   private datacenter = '';
   /** `<id> <name>` of the nodes that have an id. */
   private readonly nodeIds: string[] = [];
-  /** Services of nodes with an agent, which says itself what it has. */
+  /** Services of nodes with an agent. The agent decides which services its node has. */
   private readonly agentServices = new Set<string>();
   /** `<session> <key>` of the keys that are locked. */
   private readonly locks: string[] = [];
 
-  // Of the node in hand: its records stand together, its checks last.
+  // State of the current node. Its records are adjacent, with the checks last.
   private nodeName = '';
   private servicesHere: string[] = [];
 
-  // Of the record in hand.
+  // State of the current record.
   private keyBuffer: Buffer = NOTHING;
   private keyStart = 0;
   private keyEnd = -1;
@@ -145,7 +148,7 @@ export class RecordFacts implements RecordSink {
     else this.small.record(type);
   }
 
-  /** Rows as `consul snapshot inspect` orders them: larger first, then by name. */
+  /** Returns rows in the order of `consul snapshot inspect`: by size, descending, then by name. */
   stats(): RecordStat[] {
     const rows: RecordStat[] = [];
     this.counts.forEach((count, type) => {
@@ -155,7 +158,7 @@ export class RecordFacts implements RecordSink {
     return rows.sort((a, b) => b.sum - a.sum || (a.name < b.name ? -1 : 1));
   }
 
-  /** Records by name, and what is registered, as far as it is this cluster's own. */
+  /** Returns counts by record type, and the catalog counts without entries imported from peers. */
   totals(): Record<string, number> {
     const byName = Object.fromEntries(this.stats().map(({ name, count }) => [name, count]));
     return {
@@ -201,7 +204,7 @@ export class RecordFacts implements RecordSink {
     this.keyBuffer = NOTHING;
   }
 
-  /** Consul writes one record a node, one a service, one a check (fsm/snapshot_ce.go, persistNodes). */
+  /** Consul writes one record for each node, service and check (fsm/snapshot_ce.go, persistNodes). */
   private registration(): void {
     if (this.node === undefined) throw lacking('A Register record', 'Node');
     if (this.peer) this.imported++;

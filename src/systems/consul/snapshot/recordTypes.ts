@@ -1,13 +1,13 @@
-/** Names of the fields to look at in one kind of record, each with a number above 0. */
+/** The fields to extract from one type of record, each with an ID above 0. */
 export interface FieldTable {
   names: readonly { name: Buffer; id: number }[];
-  /** The one of them of which only the length is wanted, however long it is. */
+  /** The field of which only the length is needed. It may have any size. */
   measured?: number;
-  /** Fields whose own map is looked into, one level. */
+  /** Fields with a map whose fields are extracted too, one level deep. */
   nested?: ReadonlyMap<number, FieldTable>;
 }
 
-/** @param nested tables of the fields whose own map is looked into */
+/** @param nested tables for the fields that contain a map */
 export function fieldTable(
   names: Readonly<Record<string, number>>,
   nested?: readonly (readonly [number, FieldTable])[],
@@ -18,20 +18,22 @@ export function fieldTable(
   };
 }
 
-/** What a value is when it is no text, or a text that is only measured: only these are told apart. */
+/** The kind of a value that is not delivered as bytes. `text` is used for a measured field. */
 export type ValueKind = 'nil' | 'false' | 'true' | 'number' | 'map' | 'array' | 'text';
 
-/** Told what stands in the records, in order. Buffers are only lent. */
+/** Receives the contents of records in order. It must copy any buffer that it keeps. */
 export interface RecordSink {
-  /** Fields wanted of this type; undefined skips the record at full speed. */
+  /** Returns the fields to extract for this type, or undefined to skip the record quickly. */
   fieldsOf(type: number): FieldTable | undefined;
-  /** A wanted field holds bytes: `buffer[start, end)`; they stay unchanged until the record's end. */
+  /** Called for a requested field with bytes. `buffer[start, end)` is valid until the record ends. */
   raw(field: number, buffer: Buffer, start: number, end: number): void;
-  /** A wanted field holds something else. @param count elements of a map or an array, bytes of a text */
+  /** Called for a requested field of another kind. @param count elements of a map or an array, or bytes of a text */
   other(field: number, kind: ValueKind, count: number): void;
-  /** Told of all bytes as they come, before what is in them. */
+  /** Called with all raw bytes before they are parsed. */
   bytes?(buffer: Buffer, start: number, end: number): void;
-  /** A record is complete. @param size bytes with its type byte; the first also carries the header's */
+  /**
+   * Called when a record is complete. @param size bytes including the type byte, and for the first record the header
+   */
   record(type: number, size: number): void;
 }
 
@@ -39,11 +41,11 @@ export interface RecordSink {
 interface RecordType {
   id: number;
   name: string;
-  /** First Consul version that reads it; absent: always known. */
+  /** The first Consul version that reads this type. Absent if all versions do. */
   since?: string;
   /** First Consul version that no longer reads it. */
   removed?: string;
-  /** Its content holds a credential or a private key in clear. */
+  /** Records of this type contain an unencrypted credential or private key. */
   sensitive?: true;
 }
 
@@ -85,7 +87,7 @@ const TYPES: readonly RecordType[] = [
   { id: 34, name: 'KindServiceName', since: '1.11' },
   { id: 35, name: 'Peering', since: '1.13' },
   { id: 36, name: 'PeeringDelete', since: '1.13' },
-  // Consul itself has no name for 37 (PeeringTerminateByID); it never stands in a snapshot.
+  // Consul has no name for 37 (PeeringTerminateByID), and never writes it to a snapshot.
   { id: 37, name: 'Unknown(37)', since: '1.13' },
   { id: 38, name: 'PeeringTrustBundle', since: '1.13' },
   { id: 39, name: 'PeeringTrustBundleDelete', since: '1.13' },
@@ -93,11 +95,11 @@ const TYPES: readonly RecordType[] = [
   { id: 41, name: 'RaftLogVerifierCheckpoint', since: '1.15' },
   { id: 42, name: 'Resource', since: '1.16' },
   { id: 43, name: 'UpdateManualVirtualIPRequestType', since: '1.16' },
-  // Snapshots keep the feature gates as SystemMetadata, so that older servers take them (fsm/snapshot_ce.go).
+  // Snapshots store feature gates as SystemMetadata, so that older servers accept them (fsm/snapshot_ce.go).
   { id: 45, name: 'FeatureGate', since: '2.1' },
 ];
 
-/** Enterprise keeps its record types from here on; the open edition refuses to restore them. */
+/** Types from this ID on belong to Enterprise. The community edition refuses to restore them. */
 const FIRST_ENTERPRISE_TYPE = 64;
 
 export const KVS = 2;
@@ -111,7 +113,6 @@ export function recordTypeName(id: number): string {
   return byId.get(id)?.name ?? `Unknown(${id})`;
 }
 
-/** What is known of a type by its printed name. */
 export function recordTypeByName(name: string): RecordType | undefined {
   return byName.get(name);
 }
@@ -130,11 +131,11 @@ export function isEnterpriseType(name: string): boolean {
 }
 
 /**
- * Of these record types, the ones that a Consul server of that version can't restore
- * (it stops with "Unrecognized msg type"). Types nobody knows count as unknown to every version.
+ * Returns the record types that this Consul version can't restore (it stops with "Unrecognized msg type"). Types
+ * missing from the table count as unsupported.
  *
- * @param version target's version, e.g. `1.8.7`, `v1.16.4+ent`; Enterprise is recognised by `+ent`
- * @param names printed names of the record types in the snapshot
+ * @param version the target version, e.g. `1.8.7`, or `v1.16.4+ent` for Enterprise
+ * @param names the printed names of the record types in the snapshot
  */
 export function typesUnknownTo(version: string, names: Iterable<string>): string[] {
   const enterprise = /[+-]ent\b/.test(version);
@@ -146,7 +147,7 @@ export function typesUnknownTo(version: string, names: Iterable<string>): string
   });
 }
 
-/** Compares the first two numbers: record types come with minor releases. */
+/** Compares major and minor versions only, because patch releases add no record types. */
 function compareVersions(a: string, b: string): number {
   const [aMajor = 0, aMinor = 0] = numbersOf(a);
   const [bMajor = 0, bMinor = 0] = numbersOf(b);

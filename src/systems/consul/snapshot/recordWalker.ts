@@ -1,19 +1,19 @@
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { recordTypeName, type FieldTable, type RecordSink, type ValueKind } from './recordTypes';
 
-/** Deeper than anything Consul writes; keeps a hostile file from growing the stack. */
+/** Deeper than anything Consul writes. Limits the stack for a malicious file. */
 const MAX_DEPTH = 64;
-/** A text worth capturing is a name or a key; Raft itself refuses entries beyond this. */
+/** Captured texts are names or keys, and Raft itself rejects larger entries. */
 const MAX_CAPTURE_BYTES = 1024 * 1024;
 
-/** What `type` is while the header, a value without a type byte, is walked. */
+/** The value of `type` while reading the header, which has no type byte. */
 const HEADER = -1;
 
 /**
- * Walks the records of a state.bin as its bytes come: a msgpack header, then until the end a type
- * byte and one msgpack value each (hashicorp/consul agent/consul/fsm/snapshot.go). Values are
- * skipped, not decoded, and may span pieces of any size; nothing is copied but wanted texts that
- * span two pieces. Reads go-msgpack's old dialect (text and bytes are both "raw") and the new forms.
+ * Walks the records of a streamed state.bin: a msgpack header, then pairs of a type byte and a msgpack value
+ * (hashicorp/consul agent/consul/fsm/snapshot.go). Values are skipped, not decoded, and may span chunks of any size.
+ * Only requested texts that span chunks are copied. Supports the old dialect of go-msgpack (text and bytes are both
+ * "raw") and the new one.
  */
 export class RecordWalker {
   /** Complete records so far. */
@@ -21,28 +21,28 @@ export class RecordWalker {
   /** Bytes up to the end of the last complete record. */
   walked = 0;
 
-  /** Between records: a type byte comes next. */
+  /** True if the next byte is a type byte. */
   private between = false;
   private type = HEADER;
-  /** Bytes before the piece in hand. */
+  /** The number of bytes before the current chunk. */
   private base = 0;
   private depth = 0;
-  /** Per open container: values still to come (a map's keys and values both count). */
+  /** For each open container, the number of values remaining. Keys and values of a map both count. */
   private readonly left = new Float64Array(MAX_DEPTH);
   private readonly isMap = new Uint8Array(MAX_DEPTH);
   private readonly tables: (FieldTable | undefined)[] = [];
   private readonly fields = new Int32Array(MAX_DEPTH + 1);
-  /** Wanted fields inside the innermost container. */
+  /** The requested fields of the innermost container. */
   private table: FieldTable | undefined;
-  /** Bytes of a value that go into the next piece. */
+  /** Bytes of the current value that are in later chunks. */
   private skip = 0;
   private captured: Buffer | undefined;
-  /** The value in hand: its first byte, bytes of its length still to come, the length. */
+  /** The current value: its first byte, the unread bytes of its length, and its length. */
   private tag = 0;
   private missing = 0;
   private length = 0;
 
-  /** @param size bytes of the whole state.bin: no length may lead beyond it */
+  /** @param size bytes of the whole state.bin, which no value may exceed */
   constructor(
     private readonly sink: RecordSink,
     private readonly size: number,
@@ -50,7 +50,7 @@ export class RecordWalker {
     this.begin(HEADER);
   }
 
-  /** Takes the next piece, `buffer[start, end)`. Throws `snapshot.badRecord`. */
+  /** Reads the next chunk, `buffer[start, end)`. Throws `snapshot.badRecord`. */
   push(buffer: Buffer, start: number, end: number): void {
     this.sink.bytes?.(buffer, start, end);
     const offset = this.base - start;
@@ -68,7 +68,7 @@ export class RecordWalker {
     this.base += end - start;
   }
 
-  /** No more bytes come. Throws `snapshot.badRecord` where a record is not complete. */
+  /** Ends the input. Throws `snapshot.badRecord` if a record is incomplete. */
   finish(): void {
     if (!this.between) throw this.bad('is cut off', this.base);
   }
@@ -81,7 +81,7 @@ export class RecordWalker {
     this.fields[0] = 0;
   }
 
-  /** Goes on with a value that began in an earlier piece. Like the next two, returns where it stopped. */
+  /** Continues a value from an earlier chunk. Like the next two methods, it returns the position where it stopped. */
   private resume(buffer: Buffer, at: number, end: number, offset: number): number {
     const n = Math.min(this.skip, end - at);
     if (this.captured !== undefined) {
@@ -96,7 +96,10 @@ export class RecordWalker {
     return at + n;
   }
 
-  /** Small values of a container where nothing is wanted, all but its last: most of a snapshot. */
+  /**
+   * The fast path for most of a snapshot: skips the small values of a container without requested fields, except its
+   * last value.
+   */
   private passOver(buffer: Buffer, at: number, end: number): number {
     const top = this.depth - 1;
     let left = this.left[top] as number;
@@ -110,7 +113,7 @@ export class RecordWalker {
     return at;
   }
 
-  /** Reads a value's first byte and its length, which may span pieces. */
+  /** Reads the first byte and the length of a value, which may span chunks. */
   private value(buffer: Buffer, at: number, end: number, offset: number): number {
     if (this.missing === 0) {
       const tag = buffer[at++] as number;
@@ -156,7 +159,7 @@ export class RecordWalker {
     }
   }
 
-  /** Passes over the bytes of a value, as far as they are in this piece. */
+  /** Consumes the bytes of a value that are in this chunk. */
   private payload(
     length: number,
     wanted: boolean,
@@ -179,7 +182,7 @@ export class RecordWalker {
     return at;
   }
 
-  /** A value is complete, and with it maybe the containers it closes, and the record. */
+  /** Completes a value, and any containers and the record that end with it. */
   private valueDone(position: number): void {
     let depth = this.depth;
     while (depth > 0) {
@@ -204,7 +207,7 @@ export class RecordWalker {
   private open(count: number, isMap: boolean, position: number): void {
     const nested = this.container(isMap ? 'map' : 'array', count);
     const values = isMap ? count * 2 : count;
-    // Every value has one byte at least.
+    // Every value has at least one byte.
     if (position + values > this.size) throw this.beyond(values, position);
     if (values === 0) {
       this.valueDone(position);
@@ -220,7 +223,7 @@ export class RecordWalker {
     this.fields[depth + 1] = 0;
   }
 
-  /** A container begins; returns what to look for inside: the record's own table, or its field's. */
+  /** Reports the start of a container, and returns the fields to extract from it. */
   private container(kind: ValueKind, count: number): FieldTable | undefined {
     if (this.depth === 0) return this.tables[0];
     if (this.table === undefined) return undefined;
@@ -250,7 +253,7 @@ export class RecordWalker {
       const field = this.fields[this.depth] as number;
       if (field === 0) return;
       this.sink.raw(field, buffer, start, end);
-      // Nothing else is wanted here: the rest of the map is passed over at full speed.
+      // The only requested field was found, so the rest of the map takes the fast path.
       if (table.names.length === 1) this.table = this.tables[this.depth] = undefined;
     }
   }
@@ -296,7 +299,7 @@ function fieldNamed(table: FieldTable, buffer: Buffer, start: number, end: numbe
   return 0;
 }
 
-/** What each first byte begins (msgpack specification, "Formats"). */
+/** The kind of value that each first byte starts (msgpack specification, "Formats"). */
 const [INVALID, SCALAR, RAW, MAP, ARRAY, EXT] = [0, 1, 2, 3, 4, 5] as const;
 const FORMS = new Uint8Array(256).fill(SCALAR);
 FORMS.fill(MAP, 0x80, 0x90).fill(ARRAY, 0x90, 0xa0).fill(RAW, 0xa0, 0xc0);
@@ -313,7 +316,10 @@ LENGTH_BYTES.set([1, 2, 4, 2, 4, 2, 4], 0xd9);
 const SCALAR_BYTES = new Uint8Array(256);
 SCALAR_BYTES.set([4, 8, 1, 2, 4, 8, 1, 2, 4, 8, 2, 3, 5, 9, 17], 0xca);
 
-/** Whole bytes of a value whose first byte tells them; 0 for containers, longer ones and no value. */
+/**
+ * The total size of a value if its first byte determines it. 0 for containers, values with a length field and invalid
+ * bytes.
+ */
 const SMALL_BYTES = new Uint8Array(256);
 for (let tag = 0; tag < 256; tag++) {
   if (FORMS[tag] === SCALAR) SMALL_BYTES[tag] = 1 + (SCALAR_BYTES[tag] as number);

@@ -3,15 +3,15 @@ import { someText } from '../../../text/figures';
 import type { RaftMeta } from './meta';
 import type { RecordFacts } from './recordFacts';
 
-/** Something to know about a snapshot that is whole and sound. */
+/** A warning about a snapshot that is intact. */
 interface SnapshotRemark {
-  /** Of the plan's line that says it. */
+  /** The code of the corresponding item in the restore plan. */
   code: 'consul.loginMethods' | 'consul.oldTokens';
   title: string;
   detail: string;
 }
 
-/** What a Consul snapshot lacks, or what may go wrong with it: for whoever makes, reads or restores it. */
+/** Returns what a snapshot lacks or what may go wrong with it. Shown for backups, inspections and restores. */
 export function snapshotRemarks({ facts }: Pick<SnapshotReport, 'facts'>): SnapshotRemark[] {
   const remarks: SnapshotRemark[] = [];
   const methods = listOf(facts, 'missingAuthMethods');
@@ -19,7 +19,7 @@ export function snapshotRemarks({ facts }: Pick<SnapshotReport, 'facts'>): Snaps
     remarks.push({
       code: 'consul.loginMethods',
       title: `Login methods are missing in the snapshot: ${someText(methods)}`,
-      // hashicorp/consul#9784, mended by #10025.
+      // hashicorp/consul#9784, fixed by #10025.
       detail:
         'Its binding rules name them. Consul before 1.8.10 and 1.9.5 saves only one method of each type. ' +
         `Save the others by hand: consul acl auth-method read -name ${methods[0] ?? ''} -format json.`,
@@ -39,22 +39,21 @@ export function snapshotRemarks({ facts }: Pick<SnapshotReport, 'facts'>): Snaps
   return remarks;
 }
 
-/** A remark in one line. */
 export function remarkText({ title, detail }: SnapshotRemark): string {
   return `${title}. ${detail}`;
 }
 
-/** A fact that is a list; empty where there is none. */
+/** Returns a fact that is a list, or an empty list if it is missing. */
 export function listOf(facts: SnapshotReport['facts'], name: string): string[] {
   const list = facts[name];
   return Array.isArray(list) ? list : [];
 }
 
 /**
- * The report on a Consul snapshot, whole or as far as it was read.
+ * Builds the report on a snapshot, as far as it was read.
  *
  * @param walked bytes of state.bin whose records were read
- * @param contentBytes bytes of the file that were taken
+ * @param contentBytes bytes of the file that were consumed
  */
 export function reportOf(
   meta: RaftMeta | undefined,

@@ -4,7 +4,7 @@ const MAX_NAMES = 100_000;
 const MAX_LISTED = 10_000;
 const MAX_NAME_BYTES = 512;
 
-/** A name or an ID for the report. Thousands of them stay in memory, so only the beginning of a very long one is kept. */
+/** Decodes a name or an ID for the report. Long ones are truncated, because thousands stay in memory. */
 export function keptName(
   buffer: Buffer,
   start: number,
@@ -14,7 +14,7 @@ export function keptName(
   return buffer.toString('utf8', start, Math.min(end, start + most));
 }
 
-/** Fields that are looked at, by record type. Their numbers are beyond those of keys and registrations. */
+/** The fields to extract, by record type. Their IDs are above those used for keys and registrations. */
 const FIELDS: Readonly<Record<number, readonly string[]>> = {
   3: ['ID', 'TTL'],
   13: ['ID', 'Active', 'ExternalTrustDomain'],
@@ -34,7 +34,7 @@ const TABLES = Object.entries(FIELDS).reduce<(FieldTable | undefined)[]>(
   [],
 );
 
-/** What is known from the kinds of records of which a cluster has few: sessions, the CA, ACLs. */
+/** Collects facts from the record types of which a cluster has few: sessions, the CA and ACLs. */
 export class SmallRecords {
   private now: Record<string, string> = {};
   private clusterId = '';
@@ -44,7 +44,7 @@ export class SmallRecords {
   private trustDomain = '';
   private readonly accessors: string[] = [];
   private withoutAccessor = 0;
-  /** Sessions without a time to live end only with their node, or by hand. */
+  /** Sessions without a TTL, which end only with their node or by hand. */
   readonly endlessSessions = new Set<string>();
   private readonly wantedMethods = new Set<string>();
   private readonly methods = new Set<string>();

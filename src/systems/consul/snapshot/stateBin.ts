@@ -11,8 +11,8 @@ import { RecordFacts, type KeyListener } from './recordFacts';
 import { reportOf } from './report';
 
 /**
- * CRC-64 with the ECMA polynomial, reflected, as Go's hash/crc64 computes it (also known as
- * CRC-64/XZ). Halves are kept apart because 64-bit integers are slow in JavaScript.
+ * CRC-64 with the reflected ECMA polynomial (CRC-64/XZ), as in Go's hash/crc64. It uses two 32-bit halves, because
+ * 64-bit integers are slow in JavaScript.
  */
 export class Crc64 {
   private high = -1;
@@ -29,7 +29,7 @@ export class Crc64 {
     this.low = low;
   }
 
-  /** Eight bytes, big-endian: what Go's `Sum(nil)` gives. */
+  /** Returns eight bytes, big-endian, like Go's `Sum(nil)`. */
   digest(): Buffer {
     const sum = Buffer.alloc(8);
     sum.writeInt32BE(~this.high, 0);
@@ -59,15 +59,16 @@ for (let entry = 0; entry < 256; entry++) {
   LOW[entry] = low;
 }
 
-/** Whether a file is one of a server's own `raft/snapshots/<id>` folder: `state.bin`, with `meta.json` beside it. */
+/** Whether the file is the `state.bin` in a server's `raft/snapshots/<id>` folder, next to `meta.json`. */
 export function isStateBin({ kind, path }: KnownFile): boolean {
   return kind.id === 'consulState' && path !== undefined;
 }
 
 /**
- * What checks a file: a snapshot, or a `state.bin` by the CRC in `meta.json` beside it (hashicorp/raft file_snapshot.go).
+ * Returns the checker for a snapshot, or for a `state.bin`, which is verified by the CRC in its `meta.json`
+ * (hashicorp/raft file_snapshot.go).
  *
- * @param onKey told of every key with the size of its record
+ * @param onKey called for every key with the size of its record
  * @throws `snapshot.notRaftFolder`, `snapshot.badMeta`
  */
 export async function openRecords(file: KnownFile, onKey?: KeyListener): Promise<RecordChecker> {
@@ -103,7 +104,7 @@ class StateBinChecker implements RecordChecker {
     try {
       if (this.failure === undefined) this.state.push(piece, 0, piece.length);
     } catch (error) {
-      // Told at the end: a wrong CRC is the better word for it.
+      // Reported at the end, because a wrong CRC explains the failure better.
       this.failure = error as Error;
     }
     return Promise.resolve();
@@ -123,7 +124,7 @@ class StateBinChecker implements RecordChecker {
   }
 
   destroy(): void {
-    // Holds nothing but memory.
+    // There is nothing to release.
   }
 
   private compare(): void {

@@ -12,7 +12,7 @@ const metaSchema = z.object({
   Endpoints: z.object({ docker: z.object({ Host: z.string().min(1) }) }),
 });
 
-/** Engines that Docker's own command line knows: DOCKER_HOST and its contexts. None of them is asked. */
+/** Lists the engines of the Docker CLI, from DOCKER_HOST and its contexts, without contacting them. */
 export async function findEngines(env: Environment): Promise<FoundCluster[]> {
   const host = env['DOCKER_HOST'];
   const named: FoundCluster[] = [];

@@ -11,7 +11,7 @@ const TLS_FILES: readonly SetupQuestion[] = [
   { kind: 'file', field: 'clientKey', title: 'Client key', prompt: 'Choose its key' },
 ];
 
-/** What *Add Cluster* asks about a swarm. */
+/** The questions of *Add Cluster* for a swarm. */
 export const swarmSetup: readonly SetupQuestion[] = [
   {
     kind: 'choice',

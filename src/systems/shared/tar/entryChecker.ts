@@ -1,14 +1,14 @@
 import { snapshotErrors } from '../snapshotErrors';
 import type { TarEntry } from './tarHeaders';
 
-/** How much a tar may ask for before it is taken for an attack. */
+/** Limits above which a tar counts as an attack. */
 export interface EntryLimits {
   entries: number;
-  /** Links that are kept in mind, so that nothing is written through one. */
+  /** The number of links. They are tracked so that nothing is written through a link. */
   links: number;
-  /** Bytes of holes of sparse files together: who puts them back may write zeros. */
+  /** The total size of holes in sparse files, which a restore may write as zeros. */
   holes: number;
-  /** Devices of all kinds pass: for whoever picks single entries, and looks at each. */
+  /** Allows all devices, for callers that select single entries and check each one. */
   devices?: boolean;
 }
 
@@ -18,12 +18,12 @@ export const DEFAULT_LIMITS: EntryLimits = {
   holes: 64 * 2 ** 30,
 };
 
-/** Stands in a tar that could not be completed. A device: no restore takes one of this name, and `tar -t` shows it. */
+/** Marks a tar that could not be completed. It is a device entry: restores reject this name, and `tar -t` shows it. */
 export const INCOMPLETE_MARK = './THIS-VOLUME-IS-INCOMPLETE';
 
 /**
- * Whether a device opens the node's hardware to whoever can write the volume: a disk, memory. Others may be restored: null,
- * zero, full, random and urandom, terminals, and 0:0, by which an overlay remembers a deleted file.
+ * Whether a device gives anyone who can write to the volume access to the node's hardware, such as a disk or memory.
+ * Safe devices are null, zero, full, random, urandom, terminals, and 0:0, which marks a deleted file in an overlay.
  */
 export function isHardware({ type, device = '' }: Pick<TarEntry, 'type' | 'device'>): boolean {
   return type === 'block' || (type === 'character' && !/^(0:0|1:[35789]|5:[02])$/.test(device));
@@ -32,13 +32,13 @@ export function isHardware({ type, device = '' }: Pick<TarEntry, 'type' | 'devic
 /** PATH_MAX and NAME_MAX of Linux. */
 const MAX_PATH_BYTES = 4096;
 const MAX_NAME_BYTES = 255;
-/** The paths of all links, which stay in memory. */
+/** The limit for the paths of all links together, which stay in memory. */
 const MAX_LINK_BYTES = 192 << 20;
 
 /**
- * Judges the entries of a volume's tar before they are put back. A link that merely points elsewhere is kept, as
- * real volumes have such; what would be written or linked *through* a link never is. An engine's tar has no
- * entry below a link, so the rule needs no guess about where the link leads.
+ * Validates the entries of a volume's tar before a restore. Links that point outside the volume are allowed, because
+ * real volumes have them. Writing or linking *through* a link is rejected. An engine's tar has no entries below a link,
+ * so link targets need not be resolved.
  */
 export class EntryChecker {
   private entries = 0;
@@ -55,7 +55,7 @@ export class EntryChecker {
   /**
    * Throws `snapshot.escapes`, `snapshot.deviceNode`, `snapshot.badName`, `snapshot.bomb`.
    *
-   * @returns the entry's path without empty parts and dots: its bytes, one character each; empty for the top itself
+   * @returns the normalized path, one character for each byte; empty for the root
    */
   check(entry: TarEntry): string {
     if (++this.entries > this.limits.entries) {
@@ -89,7 +89,7 @@ export class EntryChecker {
   private hardLink(entry: TarEntry, path: string): void {
     const target = this.inside(entry, entry.rawLink, 'the file it is a hard link to');
     if (target === '' || path === '') throw this.escapes(entry, 'a hard link to a folder');
-    // A second name of a link is a link.
+    // A hard link to a symbolic link is itself a symbolic link.
     if (this.links.has(target)) this.keep(path);
   }
 
@@ -104,7 +104,7 @@ export class EntryChecker {
     }
   }
 
-  /** The path without empty parts and dots. Throws where it leads out, or through a link. */
+  /** Returns the path without empty parts and dots. Throws if it leaves the volume or goes through a link. */
   private inside(entry: TarEntry, raw: string, which: string): string {
     if (hasNul(raw)) throw this.badName(entry, `${which} contains a NUL character`);
     if (raw.length > MAX_PATH_BYTES) throw this.badName(entry, `${which} is too long`);

@@ -3,19 +3,19 @@ import { BLOCK, type TarEntry } from './tarHeaders';
 import { TarReader } from './tarReader';
 
 /**
- * Passes chosen entries of a tar on with the very headers that they have: whoever writes new ones loses the names, numbers
- * and attributes that he does not know.
+ * Copies selected entries of a tar with their original headers. Writing new headers would lose any names, numbers and
+ * attributes that the writer does not support.
  */
 export class EntryPicker {
   private readonly reader: TarReader;
-  /** Bytes that were neither passed on nor left out, and where they begin in the tar. */
+  /** Bytes that are not yet copied or skipped, and their offset in the tar. */
   private held: Buffer = Buffer.alloc(0);
   private heldFrom = 0;
   private out: Buffer[] = [];
   private passes = false;
 
   /**
-   * @param choose whether an entry is passed on, or under which names
+   * @param choose returns whether to copy an entry, or its new names
    * @param what for messages: "The tar of volumes/node1/data"
    */
   constructor(
@@ -25,7 +25,7 @@ export class EntryPicker {
     this.reader = new TarReader({ entry: (entry) => this.begin(entry) }, { what, filled: true });
   }
 
-  /** @param chunk only lent @returns a copy of what is passed on */
+  /** @param chunk may be reused after the call @returns a copy of the selected bytes */
   push(chunk: Buffer): Buffer {
     this.held = this.held.length === 0 ? chunk : Buffer.concat([this.held, chunk]);
     this.reader.push(chunk);
@@ -36,7 +36,7 @@ export class EntryPicker {
     return out;
   }
 
-  /** What ends the new tar. Throws `snapshot.truncated` where the other has not reached its end. */
+  /** Returns the end marker of the new tar. Throws `snapshot.truncated` if the input is incomplete. */
   end(): Buffer {
     this.reader.finish();
     return Buffer.alloc(2 * BLOCK);
@@ -52,7 +52,7 @@ export class EntryPicker {
     this.skip(head.length);
   }
 
-  /** Passes on what lies before a place in the tar, or leaves it out. */
+  /** Copies or skips the pending bytes up to an offset in the tar. */
   private release(end: number): void {
     const bytes = this.held.subarray(0, end - this.heldFrom);
     if (this.passes && bytes.length > 0) this.out.push(bytes);

@@ -2,7 +2,7 @@ import { createHash, type Hash } from 'node:crypto';
 import type { TarEntry, TarEntryType } from './tarHeaders';
 import { TarReader } from './tarReader';
 
-/** What an engine keeps of a file, a folder or a link: what it gives, and sets again. */
+/** The properties of a file, folder or link that an engine exports and restores. */
 export interface EntryState {
   type: TarEntryType;
   /** Bytes. */
@@ -16,7 +16,7 @@ export interface EntryState {
   time: number;
   /** Set if the engine can't set its time. Never compared. */
   hasLostTime?: true;
-  /** Where a symbolic link leads; of a further name of a file, the path of the first. One character a byte. */
+  /** The target of a symbolic link, or the first path of a hard-linked file. One character for each byte. */
   link: string;
   /** `major:minor`. */
   device: string;
@@ -24,15 +24,15 @@ export interface EntryState {
   attributes: string;
 }
 
-/** The year 2262: the last time in nanoseconds that Go has. */
+/** The year 2262, the latest time that Go can represent in nanoseconds. */
 const LAST_TIME = 9_223_372_036;
 
-/** Whether an engine can set a time. It makes 1 January 1970 of all others (moby pkg/archive, chtimes). */
+/** Whether an engine can set this time. It replaces all others with 1 January 1970 (moby pkg/archive, chtimes). */
 export function isKeptTime(seconds: number): boolean {
   return seconds >= 0 && seconds <= LAST_TIME;
 }
 
-/** The path of an entry or of what a hard link leads to, without `./` and the last slash: one character a byte. */
+/** Removes a leading `./` and a trailing slash from a raw entry path or hard link target. */
 export function plainPath(raw: string): string {
   return raw.replace(/^(\.?\/)+|^\.$/, '').replace(/\/$/, '');
 }
@@ -40,11 +40,11 @@ export function plainPath(raw: string): string {
 interface Options {
   /** For messages: "The tar of volumes/node1/data". */
   what: string;
-  /** Others are not told, and their content is not read. */
+  /** Other entries are not reported, and their content is not hashed. */
   isWanted?: (path: string, entry: TarEntry) => boolean;
 }
 
-/** Tells what an engine keeps of each entry of a tar, while its bytes pass. */
+/** Reads a streamed tar, and reports the `EntryState` of each entry. */
 export class EntryStates {
   private readonly reader: TarReader;
   private entry: { path: string; entry: TarEntry; hash: Hash | undefined } | undefined;
@@ -75,7 +75,7 @@ export class EntryStates {
     this.reader.push(bytes);
   }
 
-  /** Throws `snapshot.truncated` where the tar has not reached its end. */
+  /** Throws `snapshot.truncated` if the tar is incomplete. */
   finish(): void {
     this.reader.finish();
   }
@@ -111,7 +111,7 @@ export function typeText(type: TarEntryType): string {
 
 const FIELDS = ['mode', 'uid', 'gid', 'time', 'link', 'device', 'attributes'] as const;
 
-/** How an existing file differs from the one in the backup, for people. */
+/** Describes how an existing file differs from the one in the backup. */
 export function differingStates(saved: EntryState, now: EntryState): string[] {
   if (saved.type !== now.type) {
     return [`type: ${TYPES[now.type]} now, ${TYPES[saved.type]} in the backup`];

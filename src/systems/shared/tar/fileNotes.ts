@@ -4,19 +4,19 @@ import { pathName } from '../../../core/contents/pathName';
 import type { TarEntry } from './tarHeaders';
 import { TarReader } from './tarReader';
 
-/** Notes each file of a tar while its bytes pass, with the place of its content in it. */
+/** Indexes each file of a streamed tar, with the offset of its content. */
 export class FileNotes {
   private readonly reader: TarReader;
   private pushed = 0;
   private entry: TarEntry | undefined;
   private at: number | undefined;
   private hash: Hash = createHash('sha256');
-  /** The last folder, as long as nothing in it came. */
+  /** The most recent folder, until an entry inside it arrives. */
   private emptyFolder: TarEntry | undefined;
 
   /**
    * @param what for messages, as in `TarReader`
-   * @param folder that all paths begin with, up to its slash
+   * @param folder the prefix for all paths, including its slash
    */
   constructor(
     private readonly add: (path: string, note: Note) => void,
@@ -59,7 +59,7 @@ export class FileNotes {
     if (entry !== undefined && entry.type !== 'directory') this.note(entry);
   }
 
-  /** A folder is seen by what is in it; only an empty one is a thing itself. */
+  /** Only empty folders are indexed. Other folders are implied by their contents. */
   private noteFolder(next: TarEntry | undefined): void {
     const folder = this.emptyFolder;
     this.emptyFolder = undefined;
@@ -80,7 +80,7 @@ export class FileNotes {
         modified: new Date(mtime * 1000).toISOString(),
         ...(linkname !== '' && { link: linkname }),
       },
-      // A sparse one is not there as it is.
+      // The stored bytes of a sparse file differ from its content.
       ...(this.at !== undefined && sparse !== true && { at: this.at }),
       ...(type === 'hardlink' && { sameAs: this.pathOf(entry.rawLink) }),
     });

@@ -8,25 +8,25 @@ import { TarReader } from './tarReader';
 const ZEROS = Buffer.alloc(1 << 20);
 const SLASH = 0x2f;
 
-/** The entry that the next go begins with, or that it begins behind. */
+/** The entry at which the next attempt resumes. With `again`, that entry is included. */
 interface Place {
   path: string;
   again: boolean;
 }
 
 /**
- * Makes one sound tar of what an engine gives in several goes. An engine ends a tar in the middle when a file in it got
- * shorter or went away while it was read (Go's archive/tar: "missed writing"); asked again it begins at the beginning.
- * What has passed is left out then: an engine walks folders in the order of their names (Go's filepath.Walk). A file
- * that was cut is filled up with zeros and comes once more, whole: who unpacks the tar keeps the later one.
+ * Joins several attempts to read a volume into one valid tar. An engine aborts a tar if a file shrinks or disappears
+ * while it is read (Go's archive/tar: "missed writing"), and the next attempt starts from the beginning. Entries that
+ * were already output are then skipped, which works because the engine walks folders in name order (Go's
+ * filepath.Walk). A truncated file is padded with zeros and appears again in full; unpacking keeps the later entry.
  */
 export class JoinedTar {
-  /** Files that were cut, and had gone when they were to come again: they end in zeros. */
+  /** Files that were truncated and missing in the next attempt. They end in zeros. */
   readonly torn = new Set<string>();
   private reader: TarReader;
   private from: Place | undefined;
   private entry: (Place & { start: number; passes: boolean; waits: boolean }) | undefined;
-  /** Bytes of this go that have not passed, and where they begin in it. */
+  /** Bytes of this attempt that are not yet output, and their offset. */
   private held: Buffer[] = [];
   private heldFrom = 0;
   private out: Buffer[] = [];
@@ -37,15 +37,16 @@ export class JoinedTar {
     this.reader = this.newReader();
   }
 
-  /** Where the next go would begin: another one means that something came. */
+  /** Identifies where the next attempt would resume. A changed value means progress. */
   get place(): string {
     return this.from === undefined ? '' : `${this.from.again} ${this.from.path}`;
   }
 
   /**
-   * The bytes to pass on for these.
+   * Reads a chunk, and returns the bytes to output.
    *
-   * @throws `snapshot.badTar`, `snapshot.trailingData`, `snapshot.truncated` where this go can't follow the one before
+   * @throws `snapshot.badTar`, `snapshot.trailingData`; `snapshot.truncated` if this attempt can't continue the
+   *   previous one
    */
   push(chunk: Buffer): Buffer[] {
     this.held.push(chunk);
@@ -53,14 +54,14 @@ export class JoinedTar {
     return this.passed();
   }
 
-  /** This go has come to its end. @throws `snapshot.truncated` where the tar has not */
+  /** Ends a successful attempt. @throws `snapshot.truncated` if the tar is incomplete */
   end(): Buffer[] {
     this.reader.finish();
-    // The marks of the end were left out with the entry before them.
+    // The end marker was skipped together with the last entry.
     return this.entry?.passes === false ? [Buffer.alloc(2 * BLOCK)] : [];
   }
 
-  /** Ends a go that was cut: gives what completes the file in hand. The next bytes are those of another go. */
+  /** Ends an aborted attempt, and yields the padding for the current file. The next chunk starts a new attempt. */
   *cut(): Generator<Buffer> {
     yield* this.passed();
     const { entry, reader } = this;
@@ -80,7 +81,7 @@ export class JoinedTar {
     this.heldFrom = 0;
   }
 
-  /** What ends the tar for good after a cut, and says in it that it is not whole. */
+  /** Returns the end of a tar that can't be completed, with an entry that marks it as incomplete. */
   async giveUp(): Promise<Buffer> {
     const mark = pack();
     mark.entry({ name: INCOMPLETE_MARK, type: 'character-device', devmajor: 1, devminor: 3 });
@@ -105,12 +106,12 @@ export class JoinedTar {
     if (this.entry !== undefined && order(path, this.entry.path) <= 0) this.isInOrder = false;
     const passes = this.from === undefined || isBehind(path, this.from);
     if (this.from !== undefined) {
-      // Whether the file it leads to has come in an earlier go is not known.
+      // It is unknown whether an earlier attempt included the target of this hard link.
       const isLost = passes && type === 'hardlink' && !isBehind(plain(rawLink), this.from);
       if (isLost || !this.isInOrder) throw this.apart(isLost);
     }
     if (passes) this.torn.delete(path);
-    // A file that went away before its first byte leaves nothing behind.
+    // The header waits for the first content byte, so that a file that disappears before that leaves no entry.
     this.entry = { path, again: false, start, passes, waits: stored > 0 };
   }
 
@@ -153,7 +154,7 @@ function isBehind(path: string, from: Place): boolean {
   return found > 0 || (found === 0 && from.again);
 }
 
-/** Compares as a walk through sorted folders meets them: what is in a folder comes before longer names. */
+/** Compares paths in the order of a sorted folder walk: the contents of a folder come before longer sibling names. */
 function order(one: string, other: string): number {
   const length = Math.min(one.length, other.length);
   for (let i = 0; i < length; i++) {

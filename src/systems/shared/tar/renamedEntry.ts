@@ -1,19 +1,19 @@
 import { BLOCK, numberField, paddingOf, paxRecords, sign, textField } from './tarHeaders';
 
-/** Other names for an entry of a tar: their bytes, one character each. */
+/** New names for a tar entry, with one character for each byte. */
 export interface EntryNames {
   path?: string;
-  /** Of the file that a hard link leads to. */
+  /** The target of a hard link. */
   link?: string;
 }
 
-/** Records of an extended header by what they name, with those of GNU that say the same. */
+/** Maps the pax keys for names to the equivalent GNU header types. */
 const NAMES = { path: 'L', linkpath: 'K' } as const;
 
 /**
- * Gives an entry other names, and leaves all else in its headers as it is.
+ * Returns the headers of an entry with new names and everything else unchanged.
  *
- * @param head all headers of the entry: extended ones with their contents, and its own
+ * @param head all headers of the entry: the extended ones with their contents, then the main header
  */
 export function renamedEntry(head: Buffer, { path, link }: EntryNames): Buffer {
   const records = new Map<string, Buffer>();
@@ -37,7 +37,7 @@ export function renamedEntry(head: Buffer, { path, link }: EntryNames): Buffer {
   return Buffer.concat([paxHeader(content.length), content, padding, own]);
 }
 
-/** `<length> <key>=<value>\n`, the length counting all of itself. */
+/** Builds `<length> <key>=<value>\n`. The length includes its own digits. */
 function paxRecord(key: string, value: Buffer): Buffer {
   const rest = Buffer.concat([Buffer.from(` ${key}=`, 'latin1'), value, Buffer.from('\n')]);
   let length = rest.length;

@@ -3,26 +3,25 @@ import { snapshotErrors } from '../snapshotErrors';
 import type { TarEntry } from './tarHeaders';
 import { TarReader } from './tarReader';
 
-/** The file that a tar holds by itself. */
+/** The only file in a tar. */
 interface SingleFile {
   /** Bytes. */
   size: number;
-  /** Its first bytes, as many as came; none where it is empty. */
+  /** The first bytes that arrived. Empty for an empty file. */
   head: Buffer;
-  /** All of its bytes, the first included. Fails where the tar is damaged or ends early. */
+  /** The whole content, including `head`. Fails if the tar is damaged or incomplete. */
   stream: Readable;
 }
 
-/** Bytes read ahead. */
 const AHEAD = 256 * 1024;
 
 /**
- * Takes the one file out of a tar as its bytes come, as an engine gives it for the path of a file.
+ * Streams the only file in a tar, which is what an engine returns for the path of a file.
  *
- * @param tar destroyed when the file's stream is
+ * @param tar destroyed together with the file's stream
  * @param what for messages: "The tar of manager1:/backups/a.tar"
- * @throws `snapshot.badTar`, `snapshot.unexpectedMember` where it holds anything but one file, `snapshot.truncated`,
- *   what makes the tar's stream fail
+ * @throws `snapshot.badTar`, `snapshot.truncated`, the error of the stream, or `snapshot.unexpectedMember` unless the
+ *   tar contains exactly one file
  */
 export async function singleFile(tar: Readable, what: string): Promise<SingleFile> {
   const pieces: Buffer[] = [];
@@ -64,7 +63,7 @@ export async function singleFile(tar: Readable, what: string): Promise<SingleFil
       }
     },
   });
-  // Errors reach whoever reads the file.
+  // Errors reach the reader through the file's stream.
   pipeline(tar, file, () => undefined);
   await new Promise<void>((resolve, reject) => {
     file.once('readable', resolve);

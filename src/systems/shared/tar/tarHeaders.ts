@@ -1,48 +1,47 @@
 import { defined } from '../../../core/defined';
 
-/** What an entry of a tar is. */
 export type TarEntryType =
   'file' | 'directory' | 'symlink' | 'hardlink' | 'character' | 'block' | 'fifo';
 
-/** An entry of a tar, with all that its headers say together. */
+/** An entry of a tar, combined from all its headers. */
 export interface TarEntry {
-  /** As it stands there; a folder's ends with a slash. */
+  /** As stored in the tar. A folder's path ends with a slash. */
   path: string;
-  /** The path's bytes, one character each: for comparing, where not every name is UTF-8. */
+  /** The bytes of the path, one character each. Use this for comparisons, because names need not be UTF-8. */
   rawPath: string;
   type: TarEntryType;
-  /** Bytes of the file once it is put back; a sparse one's holes count. */
+  /** The size of the restored file in bytes, including the holes of a sparse file. */
   size: number;
   /** Bytes of content in the archive. */
   stored: number;
-  /** Its content comes without its holes, or with a map of them. */
+  /** The content is stored without its holes, or with a map of them. */
   sparse?: true;
   mode: number;
   uid: number;
   gid: number;
   /** Seconds since 1970, with a fraction where the archive has one. */
   mtime: number;
-  /** Where a link leads; empty for others. */
+  /** The target of a link. Empty for other types. */
   linkname: string;
   rawLink: string;
-  /** Of a device, `major:minor`. */
+  /** For a device, `major:minor`. */
   device?: string;
   /** Extended attributes by name. */
   xattrs?: ReadonlyMap<string, Buffer>;
 }
 
-/** Bytes of a tar's block: headers are one, contents are filled up to whole ones. */
+/** The size of a tar block. A header is one block, and contents are padded to whole blocks. */
 export const BLOCK = 512;
 
-/** Whether bytes begin with the header of a POSIX tar, GNU's among them. */
+/** Whether the bytes start with the header of a POSIX or GNU tar. */
 export function isTar(head: Buffer): boolean {
   return head.toString('latin1', 257, 262) === 'ustar';
 }
 
 /**
- * A number of a header: octal digits, or base 256 where the first bit is set (GNU; two's complement).
+ * Reads a numeric header field: octal digits, or base 256 if the first bit is set (GNU; two's complement).
  *
- * @returns undefined where the field holds no number, or one beyond 2^53
+ * @returns undefined if the field is not a number, or exceeds 2^53
  */
 export function numberField(block: Buffer, start: number, length: number): number | undefined {
   const first = block[start] ?? 0;
@@ -72,14 +71,14 @@ function base256(block: Buffer, start: number, length: number): number | undefin
   return Number.isSafeInteger(value) ? value : undefined;
 }
 
-/** A text of a header up to its NUL: its bytes, one character each. */
+/** Reads a text field up to its NUL, with one character for each byte. */
 export function textField(block: Buffer, start: number, length: number): string {
   const zero = block.indexOf(0, start);
   const end = zero < 0 || zero > start + length ? start + length : zero;
   return block.toString('latin1', start, end);
 }
 
-/** Name of a header, with the prefix that only POSIX ustar has; GNU keeps times there. */
+/** Reads the name of a header. Only POSIX ustar has a prefix field; GNU stores times there. */
 export function nameField(block: Buffer): string {
   const name = textField(block, 0, 100);
   const isPosix = block.toString('latin1', 257, 263) === 'ustar\0';
@@ -87,7 +86,6 @@ export function nameField(block: Buffer): string {
   return prefix === '' ? name : `${prefix}/${name}`;
 }
 
-/** True when the header matches its own checksum. */
 export function isSound(block: Buffer): boolean {
   let sum = 8 * 0x20;
   for (let i = 0; i < 148; i++) sum += block[i] as number;
@@ -95,7 +93,6 @@ export function isSound(block: Buffer): boolean {
   return sum === numberField(block, 148, 8);
 }
 
-/** Writes the checksum of a header. */
 export function sign(block: Buffer): void {
   block.fill(0x20, 148, 156);
   let sum = 0;
@@ -109,21 +106,21 @@ export function isEmptyBlock(block: Buffer): boolean {
   return true;
 }
 
-/** Bytes that fill a content up to a whole block. */
+/** Returns the number of bytes that pad a content to a whole block. */
 export function paddingOf(size: number): number {
   return (BLOCK - (size % BLOCK)) % BLOCK;
 }
 
-/** The text that bytes stand for, one character each; what is no UTF-8 shows as such. */
+/** Decodes a string with one character for each byte as UTF-8. Invalid bytes become U+FFFD. */
 export function textOf(bytes: string): string {
   // eslint-disable-next-line no-control-regex
   return /[^\x00-\x7f]/.test(bytes) ? Buffer.from(bytes, 'latin1').toString('utf8') : bytes;
 }
 
 /**
- * Records of a pax extended header, each `<length> <key>=<value>\n`, the length counting all of itself.
+ * Parses the records of a pax extended header: `<length> <key>=<value>\n`, where the length includes its own digits.
  *
- * @returns undefined where they are malformed
+ * @returns undefined if they are malformed
  */
 export function paxRecords(bytes: Buffer): { key: string; value: Buffer }[] | undefined {
   const records: { key: string; value: Buffer }[] = [];
@@ -159,24 +156,24 @@ const TYPES: Readonly<Record<string, TarEntryType>> = {
 };
 
 const XATTR = 'SCHILY.xattr.';
-/** What a global header may say without changing what follows. */
+/** Keys that a global header may set, because they do not affect the following entries. */
 const HARMLESS = /^(comment|mtime|atime|ctime|uname|gname)$/;
 
-/** What stands before an entry and belongs to it: pax records, GNU's long names. */
+/** The extended headers before an entry: pax records and GNU long names. */
 export class Extensions {
-  /** Of their contents. */
+  /** The total size of their contents. */
   bytes = 0;
   private type = '';
   private longName: string | undefined;
   private longLink: string | undefined;
   private readonly records = new Map<string, Buffer>();
 
-  /** True for the type flags of headers that only speak of the next one, or of all. */
+  /** Whether a type flag marks a header that describes the next entry or all entries. */
   static isExtension(type: string): boolean {
     return type === 'x' || type === 'g' || type === 'L' || type === 'K';
   }
 
-  /** True for the last one where it speaks of all entries behind it. */
+  /** Whether the most recent header applies to all following entries. */
   get isGlobal(): boolean {
     return this.type === 'g';
   }
@@ -190,7 +187,7 @@ export class Extensions {
     this.bytes += size;
   }
 
-  /** Takes a whole extension; says what is wrong with it. */
+  /** Adds a complete extended header. Returns what is wrong with it, if anything. */
   end(content: Buffer): string | undefined {
     if (this.type === 'L') this.longName = textField(content, 0, content.length);
     else if (this.type === 'K') this.longLink = textField(content, 0, content.length);
@@ -205,12 +202,12 @@ export class Extensions {
     return undefined;
   }
 
-  /** The text of a record, one character a byte. */
+  /** Returns the value of a record, with one character for each byte. */
   text(key: string): string | undefined {
     return this.records.get(key)?.toString('latin1');
   }
 
-  /** A whole number of a record; NaN where it is none, undefined where there is no such record. */
+  /** Returns the integer in a record: NaN if it is invalid, undefined if the record is missing. */
   count(key: string): number | undefined {
     const text = this.text(key);
     if (text === undefined) return undefined;
@@ -241,14 +238,14 @@ export class Extensions {
   }
 }
 
-/** The entry that a header and what stands before it describe, or what is wrong with it. */
+/** Parses an entry from its header and extended headers. Returns a description of the problem if they are invalid. */
 export function entryOf(block: Buffer, extensions: Extensions): TarEntry | string {
   const flag = String.fromCharCode(block[156] ?? 0);
   const kind = TYPES[flag];
   if (kind === undefined) return `an entry of the unknown type ${JSON.stringify(flag)}`;
   const rawPath = extensions.path ?? nameField(block);
   if (rawPath === '') return 'an entry has no name';
-  // Before POSIX a folder was told by its slash.
+  // Before POSIX, a trailing slash marked a folder.
   const isFolder = kind === 'file' && flag !== 'S' && rawPath.endsWith('/');
   const type = isFolder ? 'directory' : kind;
   const stored = extensions.count('size') ?? numberField(block, 124, 12) ?? NaN;
@@ -263,7 +260,7 @@ export function entryOf(block: Buffer, extensions: Extensions): TarEntry | strin
   if (Object.values(numbers).some((n) => Number.isNaN(n)) || numbers.size < 0 || stored < 0) {
     return 'a header contains an invalid number';
   }
-  // Readers disagree on whether content follows these, so none may.
+  // Rejected, because tar readers disagree on whether content follows such a header.
   if (type !== 'file' && stored > 0) return `a ${type} has content`;
   const rawLink =
     type === 'symlink' || type === 'hardlink'
@@ -286,7 +283,7 @@ export function entryOf(block: Buffer, extensions: Extensions): TarEntry | strin
   };
 }
 
-/** Of a sparse file, in GNU's old and new forms. */
+/** Returns the full size of a sparse file, in GNU's old and new formats. */
 function realSize(flag: string, block: Buffer, extensions: Extensions): number | undefined {
   if (flag === 'S') return numberField(block, 483, 12) ?? NaN;
   return extensions.count('GNU.sparse.realsize') ?? extensions.count('GNU.sparse.size');

@@ -10,13 +10,13 @@ import {
   type TarEntry,
 } from './tarHeaders';
 
-/** Told what stands in a tar, in order. */
+/** Receives the contents of a tar in order. */
 export interface TarListener {
-  /** A header speaks of all entries behind it. Throws to refuse it; one that changes them never gets here. */
+  /** Called for a global header, and may throw to reject it. Headers that change later entries are rejected earlier. */
   globalHeader?(): void;
-  /** All headers of an entry came. Throws to refuse it. */
+  /** Called when all headers of an entry have been read. May throw to reject the entry. */
   entry(entry: TarEntry): void;
-  /** A piece of the entry's content: `buffer[start, end)`, only lent. */
+  /** Called with a chunk of the entry's content. `buffer[start, end)` is valid only during the call. */
   data?(buffer: Buffer, start: number, end: number): void;
   /** The entry's content is complete. */
   entryEnd?(): void;
@@ -25,15 +25,15 @@ export interface TarListener {
 interface TarReaderOptions {
   /** For messages: "The archive", "The tar of volumes/node1/data". */
   what: string;
-  /** Empty blocks may follow the end, as tools write them that fill up whole records. */
+  /** Allows empty blocks after the end, which tools write to fill a whole record. */
   filled?: boolean;
 }
 
-/** Names and attributes before an entry, together: far over what any file system holds. */
+/** The limit for all names and attributes of an entry, far above what any file system allows. */
 const MAX_EXTENSION_BYTES = 1 << 20;
 /** All header blocks of one entry, with the map of a sparse file. */
 const MAX_HEADER_BYTES = 16 << 20;
-/** Zeros after the end: tools fill up to 10 kB, or some megabytes for tapes. */
+/** The limit for zeros after the end. Tools pad to 10 kB, or to some megabytes for tapes. */
 const MAX_FILL_BYTES = 64 << 20;
 
 const enum Part {
@@ -46,23 +46,23 @@ const enum Part {
 }
 
 /**
- * Reads a tar as its bytes come, strictly: ustar, pax, and GNU's long names and sparse files, which is what
- * Go's archive/tar reads and writes (src/archive/tar/reader.go). Nothing is copied but headers. What two
- * readers could read differently is refused. tar-stream takes an archive without its end, entries behind the end, and
- * numbers that only begin as octal ones: what a check of backups has to notice.
+ * A strict streaming tar reader for ustar, pax, and GNU long names and sparse files, the formats of Go's archive/tar
+ * (src/archive/tar/reader.go). It copies only headers, and rejects anything that two readers could interpret
+ * differently. tar-stream is not used, because it accepts a missing end, entries after the end and malformed octal
+ * numbers, all of which verification must detect.
  */
 export class TarReader {
   private readonly block = Buffer.alloc(BLOCK);
   private fill = 0;
   private part = Part.Header;
-  /** Bytes of this part still to come. */
+  /** The remaining bytes of the current part. */
   private left = 0;
   private padding = 0;
   private extensions = new Extensions();
   private extension = Buffer.alloc(0);
   private emptyBlocks = 0;
   private offset = 0;
-  /** Where the headers in hand begin, and where the last one ends. */
+  /** The offsets at which the current headers start and the last header ends. */
   private headStart = 0;
   private lastHeadEnd = 0;
 
@@ -71,24 +71,24 @@ export class TarReader {
     private readonly options: TarReaderOptions,
   ) {}
 
-  /** Bytes from the beginning that belong to entries the listener has taken; the rest is not known yet. */
+  /** The offset up to which all bytes belong to entries that the listener has received. */
   get settled(): number {
     const isHead = this.part === Part.Header ? this.fill > 0 || !this.extensions.isEmpty : false;
     const isExtension = this.part === Part.Extension || this.part === Part.ExtensionPadding;
     return isHead || isExtension ? this.headStart : this.offset;
   }
 
-  /** Where the headers of the entry in hand begin; the listener may ask as soon as it is told of the entry. */
+  /** The offset of the current entry's first header. Valid from the listener's `entry` call on. */
   get entryStart(): number {
     return this.headStart;
   }
 
-  /** Where they end, asked at the same time. */
+  /** The offset after the current entry's last header. Valid from the same call on. */
   get headEnd(): number {
     return this.lastHeadEnd;
   }
 
-  /** Bytes that the entry in hand still lacks, up to a whole block. */
+  /** The bytes of the current entry that have not arrived yet, including padding. */
   get missing(): number {
     if (this.part === Part.Content) return this.left + this.padding;
     return this.part === Part.Padding ? this.left : 0;
@@ -99,7 +99,7 @@ export class TarReader {
     return this.emptyBlocks >= 2;
   }
 
-  /** Takes the next bytes. Throws `snapshot.badTar`, `snapshot.trailingData`, and what the listener throws. */
+  /** Reads the next chunk. Throws `snapshot.badTar`, `snapshot.trailingData`, or the listener's error. */
   push(buffer: Buffer): void {
     let at = 0;
     const base = this.offset;
@@ -110,7 +110,7 @@ export class TarReader {
     }
   }
 
-  /** No more bytes come. Throws `snapshot.truncated` where the archive has not reached its end. */
+  /** Ends the input. Throws `snapshot.truncated` if the archive is incomplete. */
   finish(): void {
     if (this.ended && this.fill > 0) throw this.trailing();
     if (this.ended) return;
@@ -193,7 +193,7 @@ export class TarReader {
     else this.content();
   }
 
-  /** GNU's old sparse files have more blocks of their map behind the header. */
+  /** GNU's old sparse format continues its map in blocks after the header. */
   private sparseMap(): void {
     if (this.block[504] !== 1) this.content();
   }

@@ -11,22 +11,22 @@ import type { EngineInfo } from './wire';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** An engine that answers, and which node it is. */
+/** A reachable engine and the identity of its node. */
 export interface NodeEngine {
   engine: DockerEngine;
-  /** Host name: as the swarm calls the node. */
+  /** The host name, as the swarm uses it. */
   node: string;
-  /** Of the swarm; undefined where the engine is in none. */
+  /** The ID in the swarm, or undefined if the engine is in no swarm. */
   nodeId: string | undefined;
   state: 'inactive' | 'pending' | 'active' | 'error' | 'locked';
-  /** A manager that can be asked for services. */
+  /** Whether the node is a manager that can list services. */
   manager: boolean;
-  /** Id of the swarm, where it says. */
+  /** The ID of the swarm, if the engine reports it. */
   clusterId: string | undefined;
   info: EngineInfo;
 }
 
-/** A further engine that could not be asked. */
+/** An engine that could not be reached. */
 interface UnreachedEngine {
   where: string;
   node: string | undefined;
@@ -35,14 +35,14 @@ interface UnreachedEngine {
 
 export interface ReachedEngines {
   main: NodeEngine;
-  /** The main one first; one for each node. */
+  /** One engine for each node, with the main engine first. */
   all: NodeEngine[];
-  /** One that can be asked for services; undefined where there is none. */
+  /** A manager that can list services, if there is one. */
   manager: NodeEngine | undefined;
   unreached: UnreachedEngine[];
 }
 
-/** The engines of one cluster's entry; connected when first asked, closed together. */
+/** The configured engines of one cluster. They connect on first use, and are closed together. */
 export class ClusterEngines {
   readonly #entries: readonly [EngineEntry, ...EngineEntry[]];
   readonly #work = new Set<Promise<void>>();
@@ -52,38 +52,39 @@ export class ClusterEngines {
   constructor(
     readonly cluster: ConnectedCluster,
     readonly env: Environment,
-    /** Folder of this user's state. */
+    /** The user's state folder. */
     readonly state: string,
   ) {
     this.#entries = engineEntries(cluster.connection);
   }
 
-  /** Folder of this cluster's journals. */
+  /** The folder with this cluster's journals. */
   get journals(): string {
     const [main] = this.#entries;
     const { host, context, clientBundle } = main;
     const named = host ?? context ?? clientBundle;
-    // Without one, the environment says which cluster it is.
+    // Without a configured engine, the environment identifies the cluster.
     const { DOCKER_HOST, DOCKER_CONTEXT } = named === undefined ? this.env : {};
     const address = [bindingOf(main), DOCKER_HOST, DOCKER_CONTEXT].join(' ');
     return journalFolder(this.state, this.cluster.name, address);
   }
 
-  /** The engine that is asked for everything of the cluster. */
+  /** Returns the main engine, which handles all cluster-wide requests. */
   engine(): Promise<DockerEngine> {
     return this.#open(0);
   }
 
-  /** As `engine`, with what it says of itself. */
+  /** Returns the main engine with the identity of its node. */
   async main(signal: AbortSignal): Promise<NodeEngine> {
     return identify(await this.engine(), signal);
   }
 
   /**
-   * All engines that answer. A further one that does not is told, not thrown.
+   * Connects to all engines. Additional engines that are unreachable are listed in the result instead of causing an
+   * error.
    *
-   * @param options.anyMain where the main engine does not answer, the first that does takes its place
-   * @throws when the main engine does not answer; `swarm.wrongNode`, `swarm.otherCluster`
+   * @param options.anyMain if the main engine is unreachable, use the first reachable one instead
+   * @throws if the main engine is unreachable; `swarm.wrongNode`, `swarm.otherCluster`
    */
   async reach(
     signal: AbortSignal,
@@ -129,7 +130,7 @@ export class ClusterEngines {
       }
       check(main, found, node);
       if (all.some((known) => isSame(known, found))) continue;
-      // Two machines may have one host name.
+      // Two machines may have the same host name.
       const taken = all.some((known) => known.node === found.node);
       const id = found.nodeId ?? found.info.ID ?? String(all.length);
       all.push(taken ? { ...found, node: `${found.node}.${id}` } : found);
@@ -137,17 +138,17 @@ export class ClusterEngines {
     return { main, all, manager: newestManager(all), unreached };
   }
 
-  /** How an engine of this entry is reached, for another process. Holds a key: never logged. */
+  /** Returns the connection settings of an engine, for another process. They contain a private key: never log them. */
   targetOf(engine: DockerEngine): EngineTarget | undefined {
     return this.#targets.get(engine);
   }
 
-  /** Every engine of the entry, the main one first, none of them asked yet. */
+  /** Lists all configured engines without connecting, with the main engine first. */
   listed(): { node: string | undefined; open: () => Promise<DockerEngine> }[] {
     return this.#entries.map(({ node }, index) => ({ node, open: () => this.#open(index) }));
   }
 
-  /** Keeps the connections open until something is over that its caller does not wait for. */
+  /** Keeps the connections open until background work has finished. */
   keepFor(work: Promise<unknown>): void {
     const over = work.then(
       () => undefined,
@@ -157,7 +158,7 @@ export class ClusterEngines {
     void over.then(() => this.#work.delete(over));
   }
 
-  /** Waits for what must be brought to its end, then lets go of the connections. */
+  /** Waits for background work, then closes the connections. */
   async close(): Promise<void> {
     await Promise.all(this.#work);
     const opened = [...this.#opened.values()];
@@ -170,7 +171,7 @@ export class ClusterEngines {
     if (known !== undefined) return known;
     const opened = this.#connect(index);
     this.#opened.set(index, opened);
-    // A file that could not be read may be there the next time.
+    // Do not cache the failure: an unreadable file may be readable next time.
     opened.catch(() => {
       if (this.#opened.get(index) === opened) this.#opened.delete(index);
     });
@@ -203,7 +204,7 @@ async function identify(engine: DockerEngine, signal: AbortSignal): Promise<Node
   };
 }
 
-/** An engine's own id is no help: machines that were copied from one another share it. */
+/** Compares node IDs where possible, because cloned machines share their engine ID. */
 function isSame(one: NodeEngine, other: NodeEngine): boolean {
   if (one.nodeId !== undefined || other.nodeId !== undefined) return one.nodeId === other.nodeId;
   return one.info.ID === other.info.ID && one.info.Name === other.info.Name;
@@ -216,7 +217,7 @@ function check(main: NodeEngine, found: NodeEngine, expected: string | undefined
       message: `The engine at ${where} belongs to node ${found.node}, not to ${expected}.`,
     });
   }
-  // A worker does not say which swarm it is in; the list of nodes tells.
+  // A worker does not report its swarm ID. Only the list of nodes shows its membership.
   if (
     main.clusterId !== undefined &&
     found.clusterId !== undefined &&
@@ -229,8 +230,8 @@ function check(main: NodeEngine, found: NodeEngine, expected: string | undefined
 }
 
 /**
- * The manager to be asked: the newest, as an older one leaves out of a service what it does not know, when it reads and
- * when it writes (moby `daemon/cluster/convert/service.go` names each field).
+ * Returns the manager with the newest version. An older one drops service fields that it does not support, when reading
+ * and when writing (moby `daemon/cluster/convert/service.go` names each field).
  */
 export function newestManager(engines: readonly NodeEngine[]): NodeEngine | undefined {
   return engines
@@ -242,7 +243,7 @@ export function newestManager(engines: readonly NodeEngine[]): NodeEngine | unde
     );
 }
 
-/** Whether an engine's version is newer than another; patches change no definitions. */
+/** Compares major and minor versions only, because patch releases do not change definitions. */
 export function isNewer(one: string | undefined, other: string | undefined): boolean {
   const [a, b] = [one, other].map((version) => /^\d+\.\d+/.exec(version ?? '')?.[0]);
   return a !== undefined && b !== undefined && a.localeCompare(b, 'en', { numeric: true }) > 0;

@@ -8,22 +8,22 @@ import { swarmErrors } from './errors';
 import type { HeldEntry } from './journal';
 import { labelledSchema, objectSchema, serviceSchema, type SwarmService } from './wire';
 
-/** Label of a service that a restore, or a backup of an earlier release, scaled to zero. */
+/** The label of a service that was scaled to zero by a restore, or by a backup of an earlier release. */
 export const HELD_LABEL = 'cluster-backup.held';
-/** Constraint that no node meets: how a global service is held. */
+/** A constraint that no node meets, used to stop a global service. */
 const HELD_CONSTRAINT = 'node.labels.cluster-backup.held == nowhere';
 
 const heldSchema = z.object({
-  /** When. */
+  /** When the service was stopped. */
   since: z.string().max(64),
-  /** Names the run that holds it. */
+  /** The ID of the run that stopped the service. */
   by: z.string().max(64),
-  /** Replicas it had; of a global service, none. */
+  /** The previous number of replicas, or null for a global service. */
   replicas: z.number().int().nonnegative().nullable(),
 });
 type Held = z.infer<typeof heldSchema>;
 
-/** What the label of a held service says; undefined when it is not held, or by somebody else's words. */
+/** Parses the label of a stopped service. Returns undefined if it is missing or invalid. */
 function heldOf(labels: Readonly<Record<string, string>> | null | undefined): Held | undefined {
   const text = labels?.[HELD_LABEL];
   if (text === undefined) return undefined;
@@ -46,17 +46,17 @@ export function heldServices(services: readonly SwarmService[]): string[] {
 
 type Value = Record<string, unknown>;
 
-/** Milliseconds before an update that came too late is tried again, and how often. */
+/** The pause before retrying an update that conflicted with another one. */
 const AGAIN = 250;
 const TRIES = 20;
-/** Milliseconds for an update that has been sent. */
+/** The timeout of an update, which can't be cancelled once it is sent. */
 const MUST = 60_000;
 
-/** What is wanted of a service as it is now; undefined to leave it alone. */
+/** Returns the new spec of a service, or undefined to leave it unchanged. */
 type Change = (spec: Value, value: Value) => Promise<Value | undefined> | Value | undefined;
 
 /**
- * Refuses a service that another run has stopped: it would start again in the middle of what this one does.
+ * Rejects a service that another run has stopped, because that run would restart it during this one.
  *
  * @throws `swarm.busy`
  */
@@ -69,11 +69,11 @@ function refuseHeld({ Spec }: SwarmService): void {
 }
 
 /**
- * Scales a service to zero and labels it so, in one update; a global one gets a constraint that no node meets.
+ * Scales a service to zero and labels it, in one update. A global service gets a constraint that no node meets.
  *
- * @param before called with what it was, before anything is changed
- * @returns false when it is gone or stands at zero already
- * @throws `swarm.busy` when another run holds it
+ * @param before called with the previous state before anything is changed
+ * @returns false if the service no longer exists or is already at zero
+ * @throws `swarm.busy` if another run has stopped it
  */
 export async function holdService(
   engine: DockerEngine,
@@ -104,11 +104,11 @@ export async function holdService(
 }
 
 /**
- * Brings a held service back: only its mode and placement are set back, on what the service is now, and the label goes.
- * One that this run does not hold any more is left alone; so are replicas that somebody has set since.
+ * Restarts a stopped service. Only its mode and placement are reset, and the label is removed. Services that this run
+ * no longer owns, and replica counts set in the meantime, are left unchanged.
  *
- * @param run the one that held it
- * @returns false when there was nothing to do
+ * @param run the ID of the run that stopped the service
+ * @returns false if there was nothing to do
  */
 export async function releaseService(
   engine: DockerEngine,
@@ -133,8 +133,8 @@ export async function releaseService(
     },
     signal,
   );
-  // `docker service rollback` would go back to the held state. The engine keeps one former spec only, so the one from
-  // before the backup is lost; a second update that changes nothing makes it at least what the service is now.
+  // `docker service rollback` would return to the stopped state. The engine keeps only one previous spec, so the
+  // original previous spec is lost. A second update without changes at least makes it equal to the current one.
   const isHeldBefore = (value: Value) =>
     isHeldBy(previousSchema.parse(value).PreviousSpec?.Labels, run);
   await updateService(
@@ -148,7 +148,7 @@ export async function releaseService(
 
 const previousSchema = z.looseObject({ PreviousSpec: labelledSchema.nullish() });
 
-/** A label that can't be read any more was written by somebody's hand over that of the run which looks. */
+/** An invalid label counts as this run's label, edited by hand. */
 function isHeldBy(
   labels: Readonly<Record<string, string>> | null | undefined,
   run: string,
@@ -158,7 +158,7 @@ function isHeldBy(
   return held === undefined || held.by === run;
 }
 
-/** Reads a service, changes its spec and sends all of it back; again when somebody else was faster. */
+/** Reads a service, changes its spec and writes it back. Retries after a concurrent update. */
 async function updateService(
   engine: DockerEngine,
   id: string,
@@ -175,11 +175,11 @@ async function updateService(
       if (spec === undefined) return false;
       await engine.json(`${path}/update`, {
         method: 'POST',
-        // The spec as it was has the credentials of its registry; they are taken over from there.
+        // Reuse the registry credentials of the existing spec.
         query: { version: String(Version.Index), registryAuthFrom: 'spec' },
         body: spec,
         purpose: 'change how many of a service run',
-        // Not cut short: what it did would not be known.
+        // Not cancellable, because the result would be unknown.
         signal: AbortSignal.timeout(MUST),
       });
       return true;
@@ -198,7 +198,7 @@ function withReplicas(spec: Value, replicas: number): Value {
   return { ...spec, Mode: { ...mode, Replicated: { ...mode?.Replicated, Replicas: replicas } } };
 }
 
-/** A spec without any constraint of its own keeps being without, where nothing is added. */
+/** Returns the spec itself if no constraint is added or removed, so that it gets no empty placement. */
 function withConstraints(spec: Value, change: (all: string[]) => string[]): Value {
   const task = (spec.TaskTemplate ?? {}) as Value;
   const placement = task.Placement as Value | null | undefined;

@@ -12,23 +12,23 @@ import { swarmErrors } from './errors';
 import { Journal, type RunKind } from './journal';
 import { containerSchema, createdSchema, labelledSchema } from './wire';
 
-/** Label of what a backup or a restore makes on an engine: the run it belongs to. */
+/** The label of objects that a backup or a restore creates on an engine. Its value is the run ID. */
 export const RUN_LABEL = 'cluster-backup.run';
-/** Label of a container that records which others are paused. It goes only when they run. */
+/** The label of a container that records which containers are paused. It is removed only after they are unpaused. */
 export const PAUSED_LABEL = 'cluster-backup.paused';
 const REPOSITORY = 'cluster-backup-empty';
-/** Where a helper container has what it gives access to: a folder at its root. */
+/** The folder at the root of a helper container in which the volume or folder is mounted. */
 export const MOUNT = 'v';
 const TARGET = `/${MOUNT}`;
-/** Milliseconds for what must be done also after a cancel. */
+/** The timeout of requests that must finish even after a cancellation. */
 const MUST = 30_000;
 
 /** What a helper container gives access to. */
 export type HelperMount = ({ volume: string } | { folder: string }) & { writable?: boolean };
 
 /**
- * Containers on one engine that are created and never started: through them the engine gives and takes the content
- * of a volume without running anything. Their image is empty, made on the spot, and removed at the end.
+ * Creates containers that are never started, to read and write volumes through the engine without running anything.
+ * Their empty image is created on demand and removed at the end.
  */
 export class HelperContainers {
   #image: Promise<string> | undefined;
@@ -40,9 +40,9 @@ export class HelperContainers {
   ) {}
 
   /**
-   * Creates one. To be removed by `remove`, or by `close` at the latest.
+   * Creates a helper container. `remove` or `close` removes it.
    *
-   * @throws `swarm.volumeLost` when the volume is not there; a container would create it
+   * @throws `swarm.volumeLost` if the volume does not exist, because a container would create it
    */
   async create(mount: HelperMount, signal: AbortSignal): Promise<string> {
     if ((await this.#labels(mount, signal)) === undefined) throw lost(this.engine, nameOf(mount));
@@ -53,7 +53,7 @@ export class HelperContainers {
         : {
             Type: 'bind',
             Source: mount.folder,
-            // What is to be written there may be the first in its folder.
+            // The folder to write to may not exist yet.
             ...(mount.writable === true && { BindOptions: { CreateMountpoint: true } }),
           };
     const mounts = [{ ...source, Target: TARGET, ReadOnly: mount.writable !== true }];
@@ -62,11 +62,11 @@ export class HelperContainers {
     try {
       labels = await this.#labels(mount, signal);
     } catch (error) {
-      // Nobody else knows of it, and a volume can't be removed while it is there.
+      // The caller never gets this ID, and the container would block removing the volume.
       await this.remove(Id);
       throw error;
     }
-    // A volume that went away meanwhile comes back empty, with what was said for a new one.
+    // If the volume was deleted in the meantime, the mount has recreated it empty, with this run's label.
     if ('volume' in mount && labels?.[RUN_LABEL] === this.run) {
       await this.remove(Id);
       await remove(this.engine, `/volumes/${encodeURIComponent(mount.volume)}`, {});
@@ -75,12 +75,12 @@ export class HelperContainers {
     return Id;
   }
 
-  /** Creates one that only has labels, for others to read. To be removed as those of `create`. */
+  /** Creates a container that only carries labels for other runs to read. `remove` or `close` removes it. */
   label(labels: Readonly<Record<string, string>>, signal: AbortSignal): Promise<string> {
     return this.#make(labels, [], 'make a container that keeps a note', signal);
   }
 
-  /** The content as a tar whose names begin with `./`. The body fails when the engine cuts it. */
+  /** Returns the content as a tar whose names start with `./`. The stream fails if the engine aborts it. */
   async read(container: string, signal: AbortSignal): Promise<Readable> {
     const path = `/containers/${container}/archive`;
     const query = { path: `${TARGET}/.` };
@@ -89,9 +89,9 @@ export class HelperContainers {
   }
 
   /**
-   * Puts a tar in whose names begin with `v/`. Owners stay as the tar has them.
+   * Extracts a tar whose names start with `v/`, and keeps its owners.
    *
-   * @param timeout seconds that the engine may take once the stream has ended
+   * @param timeout seconds that the engine may take after the stream has ended
    */
   async write(
     container: string,
@@ -104,14 +104,17 @@ export class HelperContainers {
     await this.engine.send(path, body, request);
   }
 
-  /** One file of it, as a tar with that one entry. @throws what the engine says: status 404 where it does not exist */
+  /**
+   * Returns one file as a tar with a single entry. @throws the engine's error, with status 404 if the file does not
+   * exist
+   */
   async readFile(container: string, name: string, signal: AbortSignal): Promise<Readable> {
     const path = `/containers/${container}/archive`;
     const request = { query: { path: `${TARGET}/${name}` }, purpose: `read ${name}`, signal };
     return (await this.engine.stream(path, request)).body;
   }
 
-  /** Creates one for some work, and removes it afterwards. */
+  /** Runs work with a helper container, and removes the container afterwards. */
   async use<T>(mount: HelperMount, signal: AbortSignal, work: (id: string) => Promise<T>) {
     const container = await this.create(mount, signal);
     try {
@@ -121,16 +124,16 @@ export class HelperContainers {
     }
   }
 
-  /** A file of the engine's machine, as `onlyFile` reads it. @throws as `readFile` */
+  /** Reads a small file on the engine's machine. @throws like `readFile` */
   smallFile(path: string, most: number, signal: AbortSignal) {
     return this.use({ folder: posix.dirname(path) }, signal, async (container) =>
       onlyFile(await this.readFile(container, posix.basename(path), signal), most),
     );
   }
 
-  /** Whether the engine can mount it: drivers need not. @throws what the engine says */
+  /** Checks that the engine can mount the volume, which not all drivers can. @throws the engine's error */
   async probe(container: string, signal: AbortSignal): Promise<void> {
-    // Not by HEAD: its answer has no words.
+    // Uses GET, because the response to HEAD has no error message.
     (await this.read(container, signal)).destroy();
   }
 
@@ -138,7 +141,7 @@ export class HelperContainers {
     await remove(this.engine, `/containers/${container}`, { force: true, v: false });
   }
 
-  /** Removes all that this run made on the engine. */
+  /** Removes everything that this run created on the engine. */
   async close(log: Log): Promise<void> {
     if (!this.#isUsed) return;
     await this.#image?.catch(() => undefined);
@@ -153,7 +156,7 @@ export class HelperContainers {
   ): Promise<string> {
     this.#isUsed = true;
     const image = await (this.#image ??= this.#import().catch((error: unknown) => {
-      // The next one may have more luck.
+      // Do not cache the failure: the next attempt may succeed.
       this.#image = undefined;
       throw error;
     }));
@@ -164,7 +167,7 @@ export class HelperContainers {
       Labels: { [RUN_LABEL]: this.run, ...labels },
       HostConfig: { Mounts: mounts, NetworkMode: 'none' },
     };
-    // Not cut short: what it made would not be known.
+    // Not cancellable, because the ID of the new container would be lost.
     const request = { method: 'POST', body, purpose, signal: AbortSignal.timeout(MUST) } as const;
     return (await this.engine.json('/containers/create', request, createdSchema)).Id;
   }
@@ -173,7 +176,7 @@ export class HelperContainers {
     const tar = pack();
     tar.entry({ name: '.', type: 'directory', mode: 0o755 });
     tar.finalize();
-    // At once: who refuses it may not wait for the rest, and its answer would be lost.
+    // Sent as one buffer: a server may reject it without waiting for the rest, and its response would be lost.
     const said = await this.engine.send('/images/create', await buffer(tar), {
       method: 'POST',
       query: {
@@ -191,7 +194,7 @@ export class HelperContainers {
     return `${REPOSITORY}:${this.run}`;
   }
 
-  /** Labels of the volume; undefined where there is none. A folder is there or not: the engine tells. */
+  /** Returns the labels of the volume, or undefined if it does not exist. Folders are checked by the engine instead. */
   async #labels(mount: HelperMount, signal: AbortSignal): Promise<VolumeLabels | undefined> {
     if (!('volume' in mount)) return {};
     const path = `/volumes/${encodeURIComponent(mount.volume)}`;
@@ -207,7 +210,7 @@ function nameOf(mount: HelperMount): string {
   return 'volume' in mount ? mount.volume : mount.folder;
 }
 
-/** Whether a container was made by us, for a backup or a restore: it uses nothing. */
+/** Whether a container is a helper of a backup or a restore, and so does not count as a user of its volume. */
 export function isHelper(labels: Readonly<Record<string, string>> | null | undefined): boolean {
   return labels?.[RUN_LABEL] !== undefined;
 }
@@ -218,7 +221,7 @@ function lost(engine: DockerEngine, volume: string) {
   });
 }
 
-/** Removes helper containers that were left at a volume, by whichever run: the engine would not let it go. */
+/** Removes the helper containers of any run from a volume, because they block its removal. */
 export async function removeHelpersAt(
   engine: DockerEngine,
   volume: string,
@@ -228,13 +231,13 @@ export async function removeHelpersAt(
   const request = { purpose: 'look for what was left', query: { all: true, filters }, signal };
   const helpers = await engine.json('/containers/json', request, z.array(containerSchema));
   for (const { Id, Mounts } of helpers) {
-    // An engine that does not know the filter would give all of them.
+    // An engine that does not support the filter returns all helpers.
     if (Mounts?.some(({ Name }) => Name === volume) !== true) continue;
     await remove(engine, `/containers/${Id}`, { force: true, v: false });
   }
 }
 
-/** Removes the containers and the image that a run made, and says how many there were. */
+/** Removes the containers and the image that a run created, and returns how many there were. */
 export async function removeLeftovers(
   engine: DockerEngine,
   run: string,
@@ -266,7 +269,7 @@ export async function removeLeftovers(
   return done;
 }
 
-/** Deletes, also when all else was cancelled; that it is gone already is as good. */
+/** Deletes an object, even after a cancellation. An object that is already gone is not an error. */
 export async function remove(
   engine: DockerEngine,
   path: string,
@@ -277,8 +280,8 @@ export async function remove(
 }
 
 /**
- * Helper containers of one run on any engine. Its journal is on the disk before the first is made, so that the next
- * start removes them when this process is killed; a run that needs none writes nothing.
+ * Manages the helper containers of one run on all engines. The journal is written before the first container is
+ * created, so that the next run can clean up if this process is killed. A run without helpers writes no journal.
  */
 export class RunHelpers {
   readonly #helpers = new Map<DockerEngine, HelperContainers>();
@@ -298,7 +301,7 @@ export class RunHelpers {
     return helpers;
   }
 
-  /** Removes all that was made; what can't be removed now is left to the next start. */
+  /** Removes everything that was created. The next run cleans up what can't be removed now. */
   async close(): Promise<void> {
     const journal = await this.#journal?.catch(() => undefined);
     const closed = [...this.#helpers.values()].map((helpers) => helpers.close(this.log));

@@ -11,7 +11,7 @@ import { rm, writeFileAtomic } from '../../../../vault/patient';
 import { FileLimitError, readText, whyUnreadable } from '../../../../vault/smallFile';
 import { configErrors } from '../../../../core/config/configErrors';
 
-/** What every journal says of its run. */
+/** The fields that all journals have. */
 export const journalFields = {
   version: z.literal(1),
   run: z.string().regex(/^[0-9a-z]{26}$/),
@@ -19,16 +19,16 @@ export const journalFields = {
   pid: z.number().int(),
 };
 
-/** A journal that a run left behind. */
+/** A journal read from disk. */
 export type LeftRun<C> = C & {
   path: string;
-  /** Its run goes on, as far as can be told. */
+  /** Whether its run appears to be still running. */
   alive: boolean;
 };
 
 /**
- * What a run is about to change in a cluster, written to disk before it does: a file a run. A run that is cut off leaves
- * its file, and the next one finishes it. Where nothing can be written, the run goes on without.
+ * Records what a run is about to change in a cluster, in one file for each run. An interrupted run leaves its file, so
+ * that the next run can clean up. If the file can't be written, the run continues without a journal.
  */
 export abstract class RunJournal<E extends { id: string }> {
   readonly run = ulid().toLowerCase();
@@ -42,10 +42,10 @@ export abstract class RunJournal<E extends { id: string }> {
     this.#path = join(folder, `${this.run}.json`);
   }
 
-  /** What is written besides the common fields. */
+  /** Returns the fields to write in addition to the common ones. */
   protected abstract content(entries: readonly E[]): Record<string, unknown>;
 
-  /** It is on the disk when this resolves, unless the log says that it can't be. */
+  /** Writes the journal to disk, or logs a warning if that fails. */
   protected async begun(log: Pick<Log, 'warn'>): Promise<this> {
     try {
       await mkdir(this.folder, { recursive: true, mode: 0o700 });
@@ -64,29 +64,29 @@ export abstract class RunJournal<E extends { id: string }> {
     return this.#entries;
   }
 
-  /** To be called before what they name is touched. */
+  /** Call this before changing the objects that the entries name. */
   async add(...entries: E[]): Promise<void> {
     const ids = new Set(entries.map(({ id }) => id));
     this.#entries = [...this.#entries.filter(({ id }) => !ids.has(id)), ...entries];
     await this.#write();
   }
 
-  /** To be called once it is as it was. */
+  /** Call this once the object is back in its original state. */
   async drop(id: string): Promise<void> {
     this.#entries = this.#entries.filter((entry) => entry.id !== id);
     await this.#write();
   }
 
-  /** The run is over, and nothing is left to do. */
+  /** Deletes the journal of a run that needs no cleanup. */
   async clear(): Promise<void> {
     this.#heartbeat?.stop();
     if (this.#isWritable) await removeJournal(this.#path, this.folder);
   }
 
-  /** The run is over, and the next one has to finish what stands here. */
+  /** Leaves the journal for the next run to clean up. */
   leave(): void {
     this.#heartbeat?.stop();
-    // At once: nobody has to wait until it looks dead.
+    // Backdate the file, so that the next run need not wait for the heartbeat to expire.
     const past = new Date(0);
     utimes(this.#path, past, past).catch(() => undefined);
   }
@@ -101,7 +101,7 @@ export abstract class RunJournal<E extends { id: string }> {
   }
 }
 
-/** The journals there are, oldest first. */
+/** Reads all journals in a folder, oldest first. */
 export async function readRuns<C extends { pid: number }>(
   folder: string,
   schema: z.ZodType<C>,
@@ -117,7 +117,7 @@ export async function readRuns<C extends { pid: number }>(
       found.push({ ...content, path, alive: fresh && isRunning(content.pid) });
     } catch (cause) {
       const { code } = cause as NodeJS.ErrnoException;
-      // Its run has just ended.
+      // The run has just ended.
       if (code === 'ENOENT') continue;
       const isDamaged = code === undefined && !(cause instanceof FileLimitError);
       throw configErrors.unreadable({
@@ -130,7 +130,7 @@ export async function readRuns<C extends { pid: number }>(
   return found;
 }
 
-/** Removes one whose work is done. */
+/** Deletes a journal whose cleanup is complete. */
 export async function removeJournal(path: string, folder: string): Promise<void> {
   await rm(path, { force: true });
   await syncFolder(folder).catch(() => undefined);
@@ -149,13 +149,12 @@ const entrySchema = z.object({
   /** Id of the service. */
   id: z.string(),
   name: z.string(),
-  /** Replicas it had; null for a global service. */
+  /** The previous number of replicas, or null for a global service. */
   replicas: z.number().int().nonnegative().nullable(),
 });
-/** A service that is held at zero, and what it was. */
+/** A service that was scaled to zero, with its previous state. */
 export type HeldEntry = z.infer<typeof entrySchema>;
 
-/** What a run does. */
 const kindSchema = z.enum(['backup', 'restore', 'plan']);
 export type RunKind = z.infer<typeof kindSchema>;
 
@@ -165,10 +164,10 @@ const journalSchema = z.object({
   services: z.array(entrySchema),
 });
 
-/** A journal that a run left behind. */
+/** A `Journal` read from disk. */
 export type LeftJournal = LeftRun<z.infer<typeof journalSchema>>;
 
-/** What a run makes on engines, and the services that it has scaled to zero. */
+/** The journal for the helper objects of a run, and for the services that it scaled to zero. */
 export class Journal extends RunJournal<HeldEntry> {
   private constructor(
     folder: string,
@@ -177,7 +176,7 @@ export class Journal extends RunJournal<HeldEntry> {
     super(folder);
   }
 
-  /** Begins a run's journal; it is on the disk when this resolves. */
+  /** Creates a journal and writes it to disk. */
   static begin(folder: string, kind: RunKind, log: Pick<Log, 'warn'>): Promise<Journal> {
     return new Journal(folder, kind).begun(log);
   }
@@ -191,13 +190,16 @@ export class Journal extends RunJournal<HeldEntry> {
   }
 }
 
-/** Folder of one cluster's journals: another address is another cluster, whatever its name. */
+/**
+ * Returns the folder for a cluster's journals. It depends on the address, because different clusters may have the same
+ * name.
+ */
 export function journalFolder(state: string, cluster: string, address: string): string {
   const mark = createHash('sha256').update(address).digest('hex').slice(0, 12);
   return join(state, 'swarm', `${cluster}-${mark}`);
 }
 
-/** The journals there are, oldest first. */
+/** Reads all journals in a folder, oldest first. */
 export function readJournals(folder: string): Promise<LeftJournal[]> {
   return readRuns(folder, journalSchema);
 }

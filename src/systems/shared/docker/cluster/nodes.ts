@@ -10,8 +10,8 @@ import type { SwarmNode } from './wire';
 import { withTimeLimit } from '../../timeLimit';
 
 /**
- * A name for each node, by id: its host name. Nodes may share one, e.g. a machine that left and joined again; the one
- * that is ready keeps the name, and the others are told apart by their id.
+ * Returns a unique name for each node ID, normally the host name. If nodes share a host name, e.g. after a machine
+ * rejoined, the ready one keeps it and the others get their ID appended.
  */
 export function nodeNames(nodes: readonly SwarmNode[]): Map<string, string> {
   const ready = (node: SwarmNode) => (node.Status?.State === 'ready' ? 0 : 1);
@@ -27,7 +27,7 @@ export function nodeNames(nodes: readonly SwarmNode[]): Map<string, string> {
   return names;
 }
 
-/** A remark for each host name that several nodes share: their volumes are told apart by the names given here. */
+/** Returns a note for each host name that several nodes share, with the names that distinguish their volumes. */
 export function sharedHostNames(nodes: readonly SwarmNode[]): string[] {
   const names = nodeNames(nodes);
   const byHostName = new Map<string, string[]>();
@@ -42,11 +42,11 @@ export function sharedHostNames(nodes: readonly SwarmNode[]): string[] {
   );
 }
 
-/** True for the answer of a manager whose swarm has lost its quorum (moby daemon/cluster/errors.go). */
+/** Whether an error from a manager means that its swarm has lost its quorum (moby daemon/cluster/errors.go). */
 export function saysLeaderless(error: unknown): boolean {
   return (
     isClusterBackupError(error) &&
-    // The engine was asked before and answered: what it can't say in time is what a leader would know.
+    // The engine responded before, so a timeout means that it is waiting for a leader.
     (error.code === 'docker.timeout' ||
       /does not have a leader|has no leader|lost leader|context deadline exceeded/i.test(
         error.message,
@@ -55,9 +55,9 @@ export function saysLeaderless(error: unknown): boolean {
 }
 
 /**
- * How a swarm is.
+ * Returns the health of a swarm.
  *
- * @param nodes undefined where the manager has no leader to list them
+ * @param nodes undefined if the manager can't list them without a leader
  */
 export function swarmHealth(
   { main, manager }: Pick<ReachedEngines, 'main' | 'manager'>,
@@ -69,7 +69,7 @@ export function swarmHealth(
   return { health: 'noLeader', reason, servers: [], ...quorumOfInfo(manager) };
 }
 
-/** Why no manager can be asked. */
+/** Explains why no manager is available. */
 function withoutManager(main: NodeEngine): Pick<ClusterStatus, 'health' | 'reason'> {
   switch (main.state) {
     case 'locked':
@@ -94,7 +94,6 @@ function withoutManager(main: NodeEngine): Pick<ClusterStatus, 'health' | 'reaso
   }
 }
 
-/** What a list of nodes says of its swarm. */
 function healthByNodes(nodes: SwarmNode[], manager: NodeEngine): Omit<ClusterStatus, 'warnings'> {
   const names = nodeNames(nodes);
   const managers = nodes.filter(({ ManagerStatus }) => ManagerStatus !== undefined);
@@ -126,7 +125,7 @@ function healthByNodes(nodes: SwarmNode[], manager: NodeEngine): Omit<ClusterSta
     ...(leader === undefined
       ? { health: 'noLeader', reason: `${manager.node} reports that the swarm has no leader.` }
       : alive < quorum.needed
-        ? // A leader that has just lost the others goes on answering for a while.
+        ? // A leader that has just lost the other managers keeps responding for a while.
           {
             health: 'noLeader',
             reason: `Only ${alive} of ${managers.length} managers can be reached; ${quorum.needed} are needed. ${reasons.join(' ')}`,
@@ -145,7 +144,7 @@ function sentence(names: string[], what: string, state: string): string[] {
   return [`The ${what}${one ? '' : 's'} ${names.join(', ')} ${one ? 'is' : 'are'} ${state}.`];
 }
 
-/** The quorum as an engine itself tells it. */
+/** Estimates the quorum from the engine's `/info`. */
 function quorumOfInfo({ info }: NodeEngine): Pick<ClusterStatus, 'quorum'> {
   const total = info.Swarm?.Managers ?? 0;
   if (total === 0) return {};
@@ -154,7 +153,7 @@ function quorumOfInfo({ info }: NodeEngine): Pick<ClusterStatus, 'quorum'> {
 
 const LOOKUP_TIMEOUT_MS = 2_000;
 
-/** Where nobody else can reach a machine, or only on its own cable. */
+/** Loopback, link-local and unspecified addresses, which other nodes can't use. */
 const own = new BlockList();
 own.addSubnet('127.0.0.0', 8, 'ipv4');
 own.addSubnet('169.254.0.0', 16, 'ipv4');
@@ -163,7 +162,7 @@ own.addAddress('::', 'ipv6');
 own.addAddress('::1', 'ipv6');
 own.addSubnet('fe80::', 10, 'ipv6');
 
-/** Addresses at which the main engine may be reached by others, best first; none where nothing is known. */
+/** Returns the addresses at which other nodes may reach the main engine, best first. The list may be empty. */
 export async function ownAddresses(
   { main }: ReachedEngines,
   { signal }: { signal: AbortSignal },
@@ -175,11 +174,11 @@ export async function ownAddresses(
 }
 
 /**
- * The IP address behind an engine's own. A swarm is advertised at an address, never at a name, so a name is looked up;
- * one that only ssh knows gives none.
+ * Resolves the IP address of an engine, because a swarm must advertise an address, not a name. Returns undefined for a
+ * name that only ssh can resolve.
  *
  * @param where of the engine: `tcp://10.0.0.5:2376`, `ssh://ops@node1`
- * @param find looks a name up
+ * @param find resolves a host name
  */
 export async function addressOf(
   where: string,
@@ -195,7 +194,7 @@ export async function addressOf(
   return own.check(address, version === 6 ? 'ipv6' : 'ipv4') ? undefined : address;
 }
 
-/** A system's look-up can't be ended, only be waited for no longer; without an answer it is only no proposal. */
+/** A DNS lookup can't be cancelled, so this only stops waiting. Without a result, no address is suggested. */
 async function inTime(found: Promise<string>, signal: AbortSignal): Promise<string | undefined> {
   signal.throwIfAborted();
   const over = withTimeLimit(signal, LOOKUP_TIMEOUT_MS);

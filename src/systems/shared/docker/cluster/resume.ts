@@ -13,7 +13,7 @@ const NAMES: Readonly<Record<RunKind, string>> = {
   plan: 'a look at volumes',
 };
 
-/** What runs that were cut off have left, from their journals alone. */
+/** Describes what interrupted runs left behind, using only their journals. */
 export async function interruptedRuns(connections: ClusterEngines): Promise<string[]> {
   const left = (await readJournals(connections.journals)).filter(({ alive }) => !alive);
   return left.map(({ kind, since, services }) =>
@@ -24,8 +24,8 @@ export async function interruptedRuns(connections: ClusterEngines): Promise<stri
 }
 
 /**
- * Brings back what they had stopped, and removes what they had made. What can't be done now stays in its journal for
- * the next time; the lines say so.
+ * Restarts the services that interrupted runs stopped, and removes the objects they created. What fails stays in the
+ * journal for the next attempt. Returns messages for both.
  */
 export async function resumeRuns(
   connections: ClusterEngines,

@@ -1,11 +1,11 @@
 import * as z from 'zod';
 
 /*
- * What we read of an engine's answers (moby api/swagger.yaml). Definitions themselves are kept whole: only what is
- * looked at is named, and the rest passes.
+ * Schemas for engine responses (moby api/swagger.yaml). They name only the fields in use and keep all others, so that
+ * definitions stay complete.
  */
 
-/** Go writes what is not set as null, or leaves it out: both are undefined here. */
+/** Go writes unset fields as null or omits them. Both become undefined. */
 const optional = <T extends z.ZodType>(schema: T) =>
   schema
     .nullable()
@@ -48,13 +48,13 @@ export const infoSchema = z.looseObject({
 });
 export type EngineInfo = z.infer<typeof infoSchema>;
 
-/** The own name of a container in a list. A container with `--link` gives it more names, like `/web/db`. */
+/** Returns the real name of a listed container. `--link` adds more names, like `/web/db`. */
 export function ownName({ Id, Names }: Pick<ListedContainer, 'Id' | 'Names'>): string {
   const names = (Names ?? []).map((name) => name.replace(/^\//, ''));
   return names.find((name) => !name.includes('/')) ?? names[0] ?? Id.slice(0, 12);
 }
 
-/** Any object of a list, whole. */
+/** Any object, with all its fields. */
 export const objectSchema = z.record(z.string(), z.unknown());
 export const listSchema = z.array(objectSchema).nullable();
 
@@ -92,7 +92,7 @@ export const swarmSchema = z.looseObject({
   }),
 });
 
-/** With what an update or a join needs. */
+/** Includes the fields needed for an update or a join. */
 export const swarmStateSchema = swarmSchema.extend({
   Version: version,
   JoinTokens: optionalObject({ Worker: optionalText, Manager: optionalText }),
@@ -185,7 +185,7 @@ export const containerSchema = z.looseObject({
   Labels: labels,
   Image: optionalText,
   Created: optionalNumber,
-  /** For people: `Up 2 hours (healthy)`. The list has no other word for it. */
+  /** Display text like `Up 2 hours (healthy)`. The list has no other field for the health. */
   Status: optionalText,
   Mounts: optionalList({
     Type: optionalText,

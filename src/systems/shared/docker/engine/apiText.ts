@@ -3,7 +3,7 @@ import { isInteger, isSafeNumber, parse, stringify } from 'lossless-json';
 import { maskSharePasswords } from '../../../../core/redact';
 import type { EngineRequest } from './engine';
 
-/** The path with its question, as the modem wants it. */
+/** Appends the query string to a path. */
 export function withQuery(path: string, query: EngineRequest['query']): string {
   const parameters = Object.entries(query ?? {}).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, String(value)]],
@@ -12,7 +12,7 @@ export function withQuery(path: string, query: EngineRequest['query']): string {
   return `${path}?${new URLSearchParams(parameters).toString()}`;
 }
 
-/** Headers, each as one text. */
+/** Joins repeated headers into one string each. */
 export function flat({
   headers,
 }: Pick<IncomingMessage, 'headers'>): Record<string, string | undefined> {
@@ -25,8 +25,8 @@ export function flat({
 }
 
 /**
- * The engine's own words: `{"message": …}` as a rule, plain text from a proxy. One line, not too long, and without the
- * password of a share that could not be mounted.
+ * Extracts the error message: usually `{"message": …}`, or plain text from a proxy. The result is one line of limited
+ * length, without the password of a share that failed to mount.
  */
 export function engineWords(text: string): string {
   let words = text;
@@ -49,16 +49,17 @@ export function isOlder(a: string, b: string): boolean {
   return majorA < majorB || (majorA === majorB && minorA < minorB);
 }
 
-// Nothing below 2^53 has more digits. One ID in a hundred has as many in a row, and is no number.
+// Finds integers that may exceed 2^53. One ID in a hundred has as many consecutive digits, so digits inside words are
+// excluded.
 const LONG_NUMBER = /(?<![\w"])\d{16}\d*(?![\w"])/;
 
 /**
- * Parses JSON. An integer that a number can't hold exactly comes as a bigint.
+ * Parses JSON. Integers that don't fit a number exactly become bigints.
  *
  * @throws SyntaxError
  */
 export function parseExact(text: string): unknown {
-  // The engine of the language itself is many times faster; few answers need more.
+  // `JSON.parse` is many times faster, and is enough for most responses.
   if (!LONG_NUMBER.test(text)) return JSON.parse(text);
   return parse(text, undefined, (digits) =>
     isInteger(digits) && !isSafeNumber(digits) ? BigInt(digits) : Number(digits),

@@ -4,30 +4,30 @@ import { Duplex } from 'node:stream';
 
 const BUFFERED = 1024 * 1024;
 
-/** What may befall a connection of both directions, told to whoever words it. */
+/** Callbacks of an attached stream. The caller creates the errors. */
 interface AttachWatch {
-  /** The error for a connection that broke. */
+  /** Creates the error for a broken connection. */
   broken: (cause: unknown, received: number) => Error;
-  /** Called at the end of what comes: throws where it is not the container's end, but the engine's. */
+  /** Called when the output ends. Throws if the engine has stopped, rather than the container. */
   ended: (received: number) => Promise<void>;
-  /** Ends it at once. */
+  /** Destroys the stream when aborted. */
   cancelled: AbortSignal;
-  /** Called once, when all is over. */
+  /** Called once, when the stream is destroyed. */
   over: () => void;
 }
 
-/** An engine's answer to the wish for a connection of both directions: granted, or an ordinary one. */
+/** The result of an upgrade request: a bidirectional connection, or an ordinary response. */
 type Upgraded = { connection: Duplex; head: Buffer } | { message: IncomingMessage };
 
 /**
- * Asks for a connection of both directions. Not through dockerode's modem: it sends the empty end of a chunked body
- * along, and the engine takes that for the first bytes of the container's input.
+ * Requests a bidirectional connection. It bypasses dockerode's modem, which sends the terminator of a chunked body that
+ * the engine would treat as container input.
  */
 export function upgrade(options: {
   agent: Agent;
   path: string;
   headers: OutgoingHttpHeaders;
-  /** Sent before the connection goes both ways. */
+  /** The request body, sent before the upgrade. */
   json?: Buffer | undefined;
   signal: AbortSignal;
 }): Promise<Upgraded> {
@@ -51,7 +51,7 @@ export function upgrade(options: {
   });
 }
 
-/** The bytes of a container's input and output as they come and go. Ending the writable half ends its input. */
+/** Streams the input and output of a container. Ending the writable side closes the container's input. */
 export class AttachedStream extends Duplex {
   readonly #connection: Duplex;
   readonly #watch: AttachWatch;
@@ -81,7 +81,7 @@ export class AttachedStream extends Duplex {
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: (error?: Error) => void): void {
-    // What broke is told once, by the connection's own error.
+    // Do not pass the error to `done`: it is reported once, as a broken connection.
     this.#connection.write(chunk, (error) => {
       if (error) this.#break(error);
       done();

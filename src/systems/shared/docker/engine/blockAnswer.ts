@@ -4,18 +4,18 @@ import { addAbortSignal, Readable } from 'node:stream';
 import { BLOCK, takeBlock } from '../../../../core/lentBlocks';
 
 const HEAD_END = '\r\n\r\n';
-/** Milliseconds after which what came of a slow answer is passed on: else it would be taken for a silent one. */
+/** A partial block is passed on after this time, so that a slow response does not look stalled. */
 const SOON = 1000;
 
 /**
- * An answer over a local socket, in blocks of 256 KB. An engine cuts an archive into chunks of 32 KB, and Node's HTTP
- * spends on each as much as its check takes. So this asks in HTTP/1.0, in which the body comes as it is and ends with
- * the connection: only for what tells its own end, as a tar does.
+ * Reads a response from a local socket in blocks of 256 KB. The engine sends archives in chunks of 32 KB, and Node's
+ * HTTP parser takes as long for each as verifying it does. This class uses HTTP/1.0, whose body is not chunked and ends
+ * with the connection. Use it only for formats that mark their own end, like tar.
  */
 export class BlockAnswer extends Readable {
-  /** Other answers are left to Node's HTTP. */
+  /** Other statuses are handled by Node's HTTP client. */
   readonly statusCode = 200;
-  /** Nobody asks for them here. */
+  /** Empty, because no caller needs the headers. */
   readonly headers: IncomingHttpHeaders = {};
   complete = false;
   readonly #socket: Socket;
@@ -24,7 +24,7 @@ export class BlockAnswer extends Readable {
   #filled = 0;
   #passed = performance.now();
 
-  /** @param begun told of the answer's head */
+  /** @param onHead called with the status line and the headers */
   private constructor(socket: string, request: string, begun: (head: string) => void) {
     super({ highWaterMark: BLOCK });
     this.#socket = connect({
@@ -40,8 +40,8 @@ export class BlockAnswer extends Readable {
   }
 
   /**
-   * Resolves when the answer begins: with undefined where the engine says no, or what stands before it does not know
-   * HTTP/1.0 or sends chunks all the same.
+   * Resolves when the response starts. Returns undefined for an error status, or if a proxy does not support HTTP/1.0
+   * or still sends chunks.
    */
   static ask(
     socket: string,
@@ -71,7 +71,7 @@ export class BlockAnswer extends Readable {
     done(error);
   }
 
-  /** @returns whether more is wanted now */
+  /** @returns whether to continue reading */
   #take(bytes: number, begun: (head: string) => void): boolean {
     this.#filled += bytes;
     if (!this.#hasBegun && !this.#readHead(begun)) return true;

@@ -18,7 +18,7 @@ import { responseText } from './responseText';
 import type { EngineTarget, Environment } from './target';
 import { upload } from './upload';
 
-/** Docker 1.13: the first with all that is asked here. */
+/** Docker 1.13, the first version with all endpoints in use. */
 const OLDEST_API = '1.25';
 const FAILURE_BYTES = 64 * 1024;
 const ANSWER_BYTES = 256 * 1024 * 1024;
@@ -31,7 +31,7 @@ interface Call {
   headers: Record<string, string>;
 }
 
-/** Connects when it is first asked. */
+/** Creates a client that connects on first use. */
 export function openEngine(target: EngineTarget, env: Environment = process.env): DockerEngine {
   return new EngineClient(target, env);
 }
@@ -57,7 +57,7 @@ class EngineClient implements DockerEngine {
   async #negotiated({ purpose, signal }: EngineRequest): Promise<string> {
     if (this.#version !== undefined) return this.#version;
     const { headers, body } = await this.#ask('/_ping', { purpose, signal });
-    // Read to its end, so that the connection can be used again.
+    // Drain the body, so that the connection can be reused.
     await this.#read(body, FAILURE_BYTES, { purpose });
     const theirs = headers['api-version'];
     if (theirs === undefined || !/^\d+\.\d+$/.test(theirs)) {
@@ -70,7 +70,7 @@ class EngineClient implements DockerEngine {
         message: `The Docker engine at ${this.where} has API ${theirs}; ${OLDEST_API} or newer is needed.`,
       });
     }
-    // Never an older one: an engine takes out of a definition what is newer than the API it is written through (moby
+    // Always use the engine's newest API: it removes fields that are newer than the API of the request (moby
     // daemon/server/router/swarm/helpers.go, adjustForAPIVersion).
     this.#version = theirs;
     return theirs;
@@ -148,7 +148,7 @@ class EngineClient implements DockerEngine {
     }
   }
 
-  /** An engine that dies ends a connection just as a container's end does: it is asked whether it is there. */
+  /** Pings the engine, because a dying engine closes the connection just as an exiting container does. */
   async #stillThere({ purpose, signal }: EngineRequest, received: number): Promise<void> {
     try {
       const { body } = await this.#ask('/_ping', { purpose, signal });
@@ -170,7 +170,7 @@ class EngineClient implements DockerEngine {
 
   async #ask(path: string, request: EngineRequest, sent?: Sent): Promise<EngineReply> {
     const { message, stop } = await this.#begin(path, request, sent).catch((error: unknown) => {
-      // A connection that was kept may have been closed just then; what changes nothing is asked once more.
+      // A keep-alive connection may have just been closed, so read-only requests are retried once.
       const changesNothing =
         sent === undefined && ['GET', 'HEAD'].includes(request.method ?? 'GET');
       if (changesNothing && hasCode(error, 'docker.reset')) return this.#begin(path, request, sent);
@@ -179,7 +179,7 @@ class EngineClient implements DockerEngine {
     return this.#reply(path, message, stop, request);
   }
 
-  /** The answer, when it says yes. @throws `EngineStatusError` when it says no */
+  /** Returns the response if its status is 2xx. @throws `EngineStatusError` otherwise */
   async #reply(
     path: string,
     message: Answer,
@@ -188,7 +188,7 @@ class EngineClient implements DockerEngine {
   ): Promise<EngineReply> {
     const idle = given === undefined ? this.target.timeouts.idle : given * 1000;
     const body = new AnswerBody(message, {
-      // What is asked with a limit of its own may tell little for a long time, as a command does.
+      // A request with its own idle timeout, such as a command, may produce little output for a long time.
       pace: given === undefined ? new Pace(idle) : new Pace(idle, leastBytes / given),
       broken: (cause, received) => engineFailure(cause, this.#occasion(signal, received), purpose),
       silent: (received) =>
@@ -211,7 +211,7 @@ class EngineClient implements DockerEngine {
     );
   }
 
-  /** Sends the request and resolves with the beginning of the answer; `stop` is to be called when all is over. */
+  /** Sends the request and resolves when the response starts. Call `stop` when the response is finished. */
   async #begin(
     path: string,
     request: EngineRequest,
@@ -311,7 +311,7 @@ class EngineClient implements DockerEngine {
     return dockerErrors.badAnswer({ message, cause });
   }
 
-  // A proxy before an engine looks at the host; an engine behind a socket does not.
+  // A proxy in front of an engine uses the Host header. An engine on a socket ignores it.
   #headers(): Record<string, string> {
     const { host, tls } = this.target;
     const isTcp = host.kind === 'tcp';

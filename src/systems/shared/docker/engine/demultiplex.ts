@@ -3,23 +3,23 @@ import type { TransformCallback } from 'node:stream';
 import { dockerErrors } from './errors';
 
 const HEADER = 8;
-/** The engine writes what it read at once, 32 KiB as a rule: more than this is no frame. */
+/** The engine usually writes frames of up to 32 KiB. A length above this limit is not a real frame. */
 const LONGEST = 16 * 1024 * 1024;
 const BUFFERED = 1024 * 1024;
 const JOINED = 256 * 1024;
-/** Milliseconds that a piece waits for more. */
+/** How long a partial block waits for more output. */
 const WAITING = 100;
 const KEPT_WORDS = 2000;
 
 const STDIN = 0;
 const STDERR = 2;
-/** The engine's own words in the middle of the container's. */
+/** The stream type for errors of the engine itself. */
 const SYSTEM = 3;
 
 /**
- * Takes the output of a container without a tty apart (moby pkg/stdcopy): each frame has a header of eight bytes, the
- * first of which says which output it is, the last four how long. Gives standard output with back-pressure, small pieces
- * joined: an engine gives many, and each costs every step after this one more than the copying does.
+ * Splits the output of a container without a TTY (moby pkg/stdcopy). Each frame has an eight-byte header with the
+ * stream type in the first byte and the length in the last four. Emits standard output with back-pressure. Small frames
+ * are joined, because copying costs less than processing each one downstream.
  */
 export class Demultiplexer extends Transform {
   readonly #header = Buffer.alloc(HEADER);
@@ -82,7 +82,7 @@ export class Demultiplexer extends Transform {
   #join(part: Buffer): void {
     for (let at = 0; at < part.length;) {
       this.#block ??= Buffer.allocUnsafeSlow(JOINED);
-      // What trickles in is shown to be on its way.
+      // Flush slow output too, so that progress is visible.
       this.#timer ??= setTimeout(() => this.#give(), WAITING);
       const bytes = part.copy(this.#block, this.#filled, at);
       at += bytes;

@@ -10,10 +10,10 @@ import { readSmallFile, readText, whyUnreadable } from '../../../../vault/smallF
 import type { TlsSettings } from '../../http';
 import { dockerErrors } from './errors';
 
-/** What Docker's command line keeps of an engine under a name. */
+/** A named engine, as the Docker CLI stores it. */
 interface EngineContext {
   host: string;
-  /** Folder with ca.pem, cert.pem and key.pem, where it has any of them. */
+  /** The folder with ca.pem, cert.pem and key.pem, if the context has any of them. */
   tlsFolder: string | undefined;
 }
 
@@ -24,9 +24,9 @@ const configSchema = z.object({ currentContext: z.string().optional() });
 const headersSchema = z.object({ HttpHeaders: z.record(z.string(), z.string()) });
 
 /**
- * Reads a context as docker/cli cli/context/store does: its folder's name is the SHA-256 of the context's.
+ * Reads a context like docker/cli cli/context/store. Its folder is named after the SHA-256 of its name.
  *
- * @param configFolder Docker's own, `~/.docker` as a rule
+ * @param configFolder Docker's configuration folder, usually `~/.docker`
  * @throws `docker.badContext`
  */
 export async function readContext(configFolder: string, name: string): Promise<EngineContext> {
@@ -50,7 +50,7 @@ export async function readContext(configFolder: string, name: string): Promise<E
   return { host: meta.data.Endpoints.docker.Host, tlsFolder: hasTls ? tls : undefined };
 }
 
-/** The context that Docker's configuration names as the current one; undefined for `default` and where it says nothing. */
+/** Returns the current context of Docker's configuration, or undefined if it is `default` or not set. */
 export async function currentContext(configFolder: string): Promise<string | undefined> {
   const file = join(configFolder, 'config.json');
   const text = await readText(file).catch((cause: unknown) => {
@@ -59,7 +59,7 @@ export async function currentContext(configFolder: string): Promise<string | und
   });
   if (text === undefined) return undefined;
   const config = configSchema.safeParse(parsed(text));
-  // Another engine than the one meant would be worse than none.
+  // Fail rather than connect to the wrong engine.
   if (!config.success) {
     throw dockerErrors.badContext({
       message: `${file} is not a Docker configuration, so the current context is unknown.`,
@@ -71,8 +71,8 @@ export async function currentContext(configFolder: string): Promise<string | und
 }
 
 /**
- * Headers that Docker's own command line sends with each request, e.g. for a proxy before the engine: those of
- * DOCKER_CUSTOM_HEADERS (`name=value`, divided by commas), else `HttpHeaders` of its configuration (docker/cli
+ * Returns the headers that the Docker CLI adds to each request, e.g. for a proxy. They come from DOCKER_CUSTOM_HEADERS
+ * (comma-separated `name=value`), or else from `HttpHeaders` in its configuration (docker/cli
  * cli/command/cli_options.go).
  *
  * @throws `docker.badConnection`
@@ -86,7 +86,7 @@ export async function customHeaders(
     const config = headersSchema.safeParse(parsed(text));
     return config.success ? config.data.HttpHeaders : {};
   }
-  // A part with a comma in it stands in quotes, as in a CSV.
+  // A part that contains a comma is quoted, as in CSV.
   const parts = variable.match(/(?:"(?:[^"]|"")*"|[^,"])+/g) ?? [];
   return Object.fromEntries(
     parts.map((part) => {
@@ -128,7 +128,7 @@ export async function readBundleHost(folder: string): Promise<string> {
   return host;
 }
 
-/** The value of DOCKER_HOST in a shell script of exports; undefined where none is plain text. */
+/** Returns the value of DOCKER_HOST in a shell script, or undefined unless it is a literal. */
 export function bundleHost(script: string): string | undefined {
   let host: string | undefined;
   for (const line of script.split(/\r?\n/)) {
@@ -142,14 +142,14 @@ export function bundleHost(script: string): string | undefined {
   return host === undefined || /[$`\\]/.test(host) ? undefined : host;
 }
 
-/** Files in PEM that belong together. */
+/** The paths of a set of PEM files. */
 export interface TlsFiles {
   ca?: string | undefined;
   cert?: string | undefined;
   key?: string | undefined;
 }
 
-/** The files in a folder as Docker names them: `ca.pem`, `cert.pem`, `key.pem`. Those that are not there are left out. */
+/** Returns those of `ca.pem`, `cert.pem` and `key.pem` that exist in the folder. */
 export async function tlsFilesIn(folder: string): Promise<TlsFiles> {
   const files: TlsFiles = {};
   for (const name of ['ca', 'cert', 'key'] as const) {
@@ -164,9 +164,9 @@ export async function tlsFilesIn(folder: string): Promise<TlsFiles> {
 }
 
 /**
- * Reads the files and tries whether they fit together.
+ * Reads the TLS files, and checks that they match.
  *
- * @param whom for messages: `the engine at tcp://10.0.0.5:2376`
+ * @param subject for messages: `the engine at tcp://10.0.0.5:2376`
  * @throws `docker.badConnection`
  */
 export async function readTls(
@@ -194,7 +194,7 @@ export async function readTls(
   const settings: TlsSettings = { rejectUnauthorized: !skipVerify };
   if (files.ca !== undefined) {
     const ca = await read(files.ca);
-    // OpenSSL takes it in silence, and trusts nobody.
+    // OpenSSL silently accepts a file without certificates, and then trusts no server.
     if (!ca.includes('-----END CERTIFICATE-----')) {
       throw dockerErrors.badConnection({
         message: `${files.ca}, needed for ${whom}, contains no certificate.`,
@@ -217,7 +217,7 @@ export async function readTls(
   return settings;
 }
 
-/** What the system says of a file that does not exist. */
+/** The error codes for a file that does not exist. */
 const MISSING = ['ENOENT', 'ENOTDIR'];
 
 function codeOf(error: unknown): string {

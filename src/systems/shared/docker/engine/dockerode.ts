@@ -1,4 +1,5 @@
-// Loaded late by import(). A bundler gives only `default` of a late CommonJS package, so its name stands here.
+// Loaded lazily with import(). The bundler exposes only `default` of a lazily loaded CommonJS package, so this file
+// provides the named export.
 import Dockerode from 'dockerode';
 
 export { Dockerode };

@@ -1,56 +1,53 @@
 import type { Duplex, Readable } from 'node:stream';
 import type * as z from 'zod';
 
-/** A question to an engine. */
 export interface EngineRequest {
   method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
   query?: Readonly<Record<string, string | number | boolean | undefined>>;
   /** Sent as JSON; bigints are written as integers. */
   body?: unknown;
   headers?: Readonly<Record<string, string>>;
-  /** What is asked for, for error messages: "list its services". */
+  /** For error messages: "list its services". */
   purpose: string;
   signal: AbortSignal;
-  /** The answer is large and tells its own end, as a tar does. */
+  /** The response is large and marks its own end, like a tar. */
   bulk?: boolean;
-  /** Seconds until the answer begins; a default by kind of request. `Infinity`: no limit. */
+  /** Seconds until the response starts. The default depends on the request; `Infinity` means no limit. */
   timeout?: number;
-  /** Seconds of silence in the middle of an answer; the entry's when left out. `Infinity`: no limit. */
+  /** Seconds without data during the response. The default is `timeouts.idle`; `Infinity` means no limit. */
   idle?: number;
-  /** Bytes that have to arrive within a given `idle`; any byte when left out. */
+  /** The minimum number of bytes within `idle`, if that is set. By default, any byte is enough. */
   leastBytes?: number;
 }
 
 export interface EngineReply {
   status: number;
   headers: Readonly<Record<string, string | undefined>>;
-  /** Fails when the engine cuts it, when it stays silent too long, and when the request's signal aborts. */
+  /** Fails if the engine aborts it, if it stalls, or if the request is cancelled. */
   body: Readable;
 }
 
-/** One engine, connected. Paths are those of the Engine API without the version: `/services`. */
+/** A client for one engine. Paths are those of the Engine API without the version: `/services`. */
 export interface DockerEngine {
-  /** For people: `unix:///var/run/docker.sock`, `tcp://10.0.0.5:2376`, `ssh://ops@node1`. */
+  /** The address for messages: `unix:///var/run/docker.sock`, `tcp://10.0.0.5:2376`, `ssh://ops@node1`. */
   readonly where: string;
-  /** The API version that is spoken: the engine's newest. */
+  /** Returns the API version in use, which is the engine's newest. */
   apiVersion(signal: AbortSignal): Promise<string>;
   /**
-   * Asks and reads a JSON answer. Integers beyond 2^53 come as bigint.
-   * @throws `docker.*`; an answer that says no as `EngineStatusError`
+   * Sends a request and parses the JSON response. Integers above 2^53 become bigints.
+   * @throws `docker.*`; `EngineStatusError` for an error status
    */
   json<T = unknown>(path: string, request: EngineRequest, schema?: z.ZodType<T>): Promise<T>;
-  /** Asks and gives the answer as it comes. The status is one of 200 to 299. */
+  /** Sends a request and streams the response. The status is always 2xx. */
   stream(path: string, request: EngineRequest): Promise<EngineReply>;
-  /**
-   * Sends bytes, a stream chunked; resolves with the answer's text once the engine has taken all of it.
-   */
+  /** Uploads a buffer or a chunked stream, and resolves with the text of the response. */
   send(path: string, body: Readable | Buffer, request: EngineRequest): Promise<string>;
   /**
-   * Asks for a connection of both directions (`/containers/{id}/attach`, `/exec/{id}/start`) and gives its bytes as
-   * they come. Ending the writable half tells the container that its input is over; its output still comes.
-   * @throws `docker.*`; an answer that says no as `EngineStatusError`
+   * Opens a bidirectional connection (`/containers/{id}/attach`, `/exec/{id}/start`). Ending the writable side closes
+   * the container's input; its output continues.
+   * @throws `docker.*`; `EngineStatusError` for an error status
    */
   attach(path: string, request: EngineRequest): Promise<Duplex>;
-  /** Lets go of connections. */
+  /** Closes all connections. */
   close(): Promise<void>;
 }

@@ -116,11 +116,11 @@ export const dockerErrors = errorTable('docker', {
   },
 });
 
-/** The engine answered, and said no. Carries code `docker.status` where nobody says more. */
+/** An error status from the engine. Its code is `docker.status`. */
 export class EngineStatusError extends ClusterBackupError {
   constructor(
     readonly status: number,
-    /** The engine's own words. */
+    /** The engine's error message. */
     readonly engineMessage: string,
     message: string,
     /** The request that lacks a permission: `POST /containers/create`. */
@@ -135,24 +135,24 @@ export class EngineStatusError extends ClusterBackupError {
   }
 }
 
-/** Whether a status means that a permission is missing: the same request is refused again. */
+/** Whether a status means a missing permission, so that retrying is pointless. */
 export function isForbidden(status: number): boolean {
   return status === 401 || status === 403;
 }
 
-/** Whether the engine answered with one of these statuses. */
+/** Whether the error is an engine response with one of these statuses. */
 export function isStatus(error: unknown, ...statuses: number[]): error is EngineStatusError {
   return error instanceof EngineStatusError && statuses.includes(error.status);
 }
 
-/** What ssh said before it ended. */
+/** Contains the error output of ssh. */
 export class SshError extends Error {
   override readonly name = 'SshError';
 }
 
 type Reason = Exclude<keyof typeof dockerErrors, 'codes'>;
 
-/** A failure of the connection as one of ours; our own pass unchanged. */
+/** Converts a connection failure into a `docker.*` error. A `ClusterBackupError` is returned unchanged. */
 export function engineFailure(error: unknown, occasion: Occasion, purpose: string): Error {
   if (isClusterBackupError(error)) return error;
   const { where, signal } = occasion;

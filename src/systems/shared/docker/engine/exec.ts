@@ -5,11 +5,11 @@ import { createdSchema } from '../cluster/wire';
 import { Demultiplexer } from './demultiplex';
 import type { DockerEngine, EngineRequest } from './engine';
 
-/** Characters of standard error that are kept for messages. */
+/** The number of characters of standard error kept for messages. */
 const WORDS = 2000;
-/** Milliseconds for asking how a command ended. */
+/** The timeout for reading the exit code. */
 const MUST = 30_000;
-/** Less output (bytes) counts as none. */
+/** Less output than this does not count as progress. */
 const PROGRESS = 1024;
 
 const endSchema = z.looseObject({ Running: z.boolean(), ExitCode: z.number().nullish() });
@@ -17,29 +17,29 @@ const endSchema = z.looseObject({ Running: z.boolean(), ExitCode: z.number().nul
 /** A command in a running container. */
 export interface ContainerCommand {
   command: readonly string[];
-  /** As `docker exec --user` takes it; the container's own user when left out. */
+  /** In the format of `docker exec --user`. The default is the container's user. */
   user?: string;
   /** For messages: "read a secret". */
   purpose: string;
   signal: AbortSignal;
-  /** Seconds with almost no output after which it counts as stuck. `Infinity`: no limit. */
+  /** Seconds with almost no output after which the command counts as stalled. `Infinity` means no limit. */
   idle?: number;
   /** Standard input; none when left out. */
   input?: Readable;
 }
 
-/** A command that runs in a container. Read `output` to its end, then ask how it ended. */
+/** A running command. Read `output` completely, then call `end`. */
 export interface RunningCommand {
-  /** Standard output. Fails when the engine goes away. */
+  /** Standard output. Fails if the engine stops. */
   output: Readable;
   /** The exit code, and the end of what was written to standard error. */
   end(): Promise<{ code: number; errors: string }>;
 }
 
 /**
- * Runs a command in a container and gives its output as it comes. Neither the command nor its output is logged.
+ * Runs a command in a container and streams its output. Neither the command nor its output is logged.
  *
- * @throws `docker.*`; as `EngineStatusError` where the container does not run
+ * @throws `docker.*`; `EngineStatusError` if the container is not running
  */
 export async function runInContainer(
   engine: DockerEngine,
@@ -88,7 +88,7 @@ export async function runInContainer(
     async end() {
       const request = { purpose, signal: AbortSignal.timeout(MUST) };
       const { Running, ExitCode } = await engine.json(`/exec/${Id}/json`, request, endSchema);
-      // An engine that was stopped ends the output, too.
+      // The output also ends when the engine is stopped.
       if (Running) return { code: -1, errors: errors || 'it has not ended' };
       return { code: ExitCode ?? -1, errors: errors.trim() };
     },

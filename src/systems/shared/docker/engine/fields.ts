@@ -4,7 +4,7 @@ import { hostProblem, hostText, isLocal, parseHost, usesTls } from './host';
 const path = z.string().min(1);
 const seconds = z.number().positive().max(86_400);
 
-/** The fields by which an entry of cluster-backup.jsonc says which engine is meant; for the schemas of systems. */
+/** The fields of cluster-backup.jsonc that select an engine. Each system adds them to its schema. */
 export const dockerConnectionFields = {
   host: z
     .string()
@@ -64,16 +64,16 @@ export const dockerConnectionFields = {
 
 const connectionSchema = z.object(dockerConnectionFields);
 
-/** What an entry says about its engine. */
+/** The configured connection to an engine. */
 export type DockerConnection = z.infer<typeof connectionSchema>;
 
-/** One engine of a cluster's entry. */
+/** One configured engine of a cluster. */
 export interface EngineEntry extends DockerConnection {
-  /** The node's host name, where the entry names it. */
+  /** The node's host name, if it is configured. */
   node?: string | undefined;
 }
 
-/** Fields that hold a path, resolved against the configuration file's folder. */
+/** Fields with a path, which is resolved against the folder of the configuration file. */
 export const dockerPathFields = ['clientBundle', 'caFile', 'clientCert', 'clientKey'] as const;
 
 export const NOT_VERIFIED =
@@ -81,7 +81,7 @@ export const NOT_VERIFIED =
 export const IN_CLEAR =
   'The connection to the engine is not encrypted (TCP). Anyone on that network could control the cluster. Use TLS or ssh://.';
 
-/** Parses the fields, whatever others stand beside them. */
+/** Parses the connection fields, and ignores all others. */
 export function parseDockerConnection(connection: unknown): DockerConnection {
   return connectionSchema.parse(connection);
 }
@@ -89,10 +89,10 @@ export function parseDockerConnection(connection: unknown): DockerConnection {
 const { timeouts: _, ...engineFields } = dockerConnectionFields;
 
 /**
- * The field for the engines of a cluster's other nodes.
+ * Builds the schema of the `engines` field, which lists the engines of a cluster's other nodes.
  *
- * @param whose "The node's"
- * @param why what they are for, as a sentence
+ * @param owner starts the description of `node`: "The node's"
+ * @param description what the engines are for, as a sentence
  */
 export function enginesField(whose: string, why: string) {
   const node = z
@@ -109,18 +109,18 @@ export function enginesField(whose: string, why: string) {
 
 const entrySchema = z.object({
   ...dockerConnectionFields,
-  // A system has further limits in its entry.
+  // Not strict, because a system may add its own timeouts.
   timeouts: z.object(dockerConnectionFields.timeouts.unwrap().shape).prefault({}),
   engines: enginesField('', ''),
 });
 
-/** What a cluster's entry says of its engines: the main one first, then those of the further nodes. */
+/** Returns the configured engines of a cluster, with the main engine first. */
 export function engineEntries(connection: unknown): [EngineEntry, ...EngineEntry[]] {
   const { engines = [], ...main } = entrySchema.parse(connection);
   return [main, ...engines.map((fields) => ({ ...fields, timeouts: main.timeouts }))];
 }
 
-/** The address a stored secret is bound to. Where the environment says which engine it is, so does the binding. */
+/** Returns the address that a stored secret is bound to. An engine chosen by the environment gets a fixed value. */
 export function bindingOf(connection: unknown): string {
   const entry = parseDockerConnection(connection);
   if (entry.host !== undefined) {
@@ -132,7 +132,7 @@ export function bindingOf(connection: unknown): string {
   return 'docker:default';
 }
 
-/** What is worth a warning before anything is asked of the engine. */
+/** Returns the warnings that need no request to the engine. */
 export function warningsOf(connection: unknown): string[] {
   const entry = parseDockerConnection(connection);
   const warnings: string[] = [];
@@ -145,7 +145,7 @@ export function warningsOf(connection: unknown): string[] {
   return warnings;
 }
 
-/** Whether anything of TLS is configured: then `tcp://` means TLS. */
+/** Whether any TLS field is set, which makes `tcp://` use TLS. */
 export function hasTlsFields(entry: Partial<DockerConnection>): boolean {
   const { caFile, clientCert, clientKey, tlsServerName, insecureSkipVerify } = entry;
   return [caFile, clientCert, clientKey, tlsServerName, insecureSkipVerify].some(

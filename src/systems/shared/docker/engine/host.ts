@@ -1,13 +1,13 @@
 import { messageOf } from '../../../../core/errors';
 import { dockerErrors } from './errors';
 
-/** Where an engine listens, taken apart. */
+/** The parsed address of an engine. */
 export type EngineHost =
   /** A unix socket, or a named pipe of Windows. */
   | { kind: 'socket'; path: string }
-  /** `tls` is undefined where the address does not say. */
+  /** `tls` is undefined if the scheme does not determine it. */
   | { kind: 'tcp'; host: string; port: number | undefined; tls: boolean | undefined }
-  /** `socket` is the one over there, where it is not the usual one. */
+  /** `socket` is the path on the remote host, if it is not the default. */
   | {
       kind: 'ssh';
       host: string;
@@ -18,14 +18,14 @@ export type EngineHost =
 
 const TLS_PORT = 2376;
 const PLAIN_PORT = 2375;
-// What begins with a hyphen would be an option for ssh; what is left can be no option and no shell word.
+// These patterns exclude a leading hyphen and shell characters, so that no value can act as an ssh option or a command.
 const SSH_HOST = /^(?!-)[A-Za-z0-9._-]+$|^\[?[0-9A-Fa-f:.]+(%[A-Za-z0-9]+)?\]?$/;
 const SSH_USER = /^(?!-)[A-Za-z0-9._@+-]+$/;
 const SSH_SOCKET = /^\/[A-Za-z0-9._/+-]+$/;
 
 /**
- * Takes an address apart by the forms that Docker's command line knows (docker/cli opts/hosts.go): `unix:///path`,
- * `npipe:////./pipe/name`, `tcp://host:port`, `ssh://user@host:port`; also `http://`, `https://` and an absolute path.
+ * Parses the address forms of the Docker CLI (docker/cli opts/hosts.go): `unix:///path`, `npipe:////./pipe/name`,
+ * `tcp://host:port` and `ssh://user@host:port`. Also accepts `http://`, `https://` and an absolute path.
  *
  * @throws `docker.badConnection` for anything else
  */
@@ -56,7 +56,7 @@ export function parseHost(text: string): EngineHost {
   }
 }
 
-/** What is wrong with an address, or undefined; said as one types. */
+/** Returns what is wrong with an address, or undefined. Used to validate input while typing. */
 export function hostProblem(text: string): string | undefined {
   try {
     parseHost(text);
@@ -66,19 +66,19 @@ export function hostProblem(text: string): string | undefined {
   }
 }
 
-/** Whether the address is spoken to by TLS; `files` says whether anything of TLS was configured for it. */
+/** Whether the address uses TLS. `hasTlsSettings` is true if any TLS setting is configured. */
 export function usesTls(host: EngineHost, files: boolean): boolean {
   return host.kind === 'tcp' && (host.tls ?? (files || host.port === TLS_PORT));
 }
 
-/** The port, where the address leaves it out the usual one. */
+/** Returns the port, or the default port if the address has none. */
 export function portOf(host: EngineHost & { kind: 'tcp' }, tls: boolean): number {
   if (host.port !== undefined) return host.port;
   if (host.tls !== undefined) return host.tls ? 443 : 80;
   return tls ? TLS_PORT : PLAIN_PORT;
 }
 
-/** The address for people, and for what a secret is bound to. */
+/** Formats the address for messages and for binding a secret to it. */
 export function hostText(host: EngineHost, tls: boolean): string {
   switch (host.kind) {
     case 'socket':
@@ -92,7 +92,7 @@ export function hostText(host: EngineHost, tls: boolean): string {
   }
 }
 
-/** Whether what is sent there stays on this machine. */
+/** Whether the engine is on this machine. */
 export function isLocal(host: EngineHost): boolean {
   if (host.kind !== 'tcp') return host.kind === 'socket';
   return /^(localhost|\[::1\]|127(\.\d+){3})$/i.test(host.host);
@@ -101,7 +101,7 @@ export function isLocal(host: EngineHost): boolean {
 function tcp(rest: string, tls: boolean | undefined): EngineHost {
   if (!URL.canParse(`http://${rest}`)) throw bad('it is not a host with a port');
   const url = new URL(`http://${rest}`);
-  // Not shown: it may hold a password.
+  // The message omits the address, which may contain a password.
   if (url.username !== '' || url.password !== '') throw bad('it contains a user or a password');
   if (url.search !== '' || url.hash !== '' || url.pathname.replace('/', '') !== '') {
     throw bad('it has more than a host and a port');
@@ -127,13 +127,13 @@ function ssh(rest: string): EngineHost {
   return { kind: 'ssh', host: host.replace(/^\[|\]$/g, ''), user, port, socket };
 }
 
-// URL drops a port that is the scheme's own; here 80 may be meant for TLS.
+// `URL` drops the default port of its scheme, but here port 80 may be meant for TLS.
 function givenPort(rest: string): number | undefined {
   const port = /:(\d+)\/?$/.exec(rest)?.[1];
   return port === undefined ? undefined : Number(port);
 }
 
-// The address itself is not shown: it may hold a password.
+// The message omits the address, which may contain a password.
 function bad(why: string) {
   return dockerErrors.badConnection({ message: `The engine's address can't be used: ${why}.` });
 }

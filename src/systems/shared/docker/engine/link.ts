@@ -12,7 +12,7 @@ import type { EngineHost } from './host';
 
 type Done = (error: Error | null, connection?: Duplex) => void;
 
-/** Connections to one engine, whatever they run over; they are kept and used again. */
+/** A pool of keep-alive connections to one engine, over a socket, TCP or ssh. */
 export class EngineLink extends Agent {
   readonly #open = new Set<Duplex>();
 
@@ -20,16 +20,16 @@ export class EngineLink extends Agent {
     private readonly target: EngineTarget,
     private readonly env: Environment,
   ) {
-    // A look at a swarm asks eight things at once, and over ssh each new connection is a login.
+    // Reading a swarm takes eight parallel requests, and each new ssh connection needs a login.
     super({ keepAlive: true, maxFreeSockets: 8 });
   }
 
-  // dockerode's modem writes all it is given into its debug text for each request, keys and open sockets too.
+  // dockerode's modem formats all its options as debug text for each request, which would include keys and sockets.
   [inspect.custom](): string {
     return `EngineLink ${this.target.where}`;
   }
 
-  /** A connection is handed over only when it stands and, with TLS, when the certificate has been verified. */
+  /** Hands over a connection only once it is established and, with TLS, the certificate is verified. */
   override createConnection(options: { signal?: AbortSignal }, done: Done): undefined {
     const { connection, ready } = this.#start();
     const { signal } = options;
@@ -69,7 +69,7 @@ export class EngineLink extends Agent {
     const { host, tls, timeouts } = this.target;
     switch (host.kind) {
       case 'ssh': {
-        // ssh keeps the limit for connecting itself, and what it is told is sent once it stands.
+        // ssh enforces the connect timeout itself, and buffers input until it is connected.
         const args = sshArguments(host, timeouts.connect);
         return { connection: new SshConnection(args, this.env), ready: undefined };
       }
@@ -88,7 +88,7 @@ export class EngineLink extends Agent {
   }
 }
 
-// Notices a peer that went away without a word while an answer of hours comes in.
+// TCP keep-alive detects a peer that disappears during a response that takes hours.
 function tuned<S extends Socket>(socket: S): S {
   socket.setNoDelay(true);
   socket.setKeepAlive(true, 30_000);
@@ -99,9 +99,8 @@ export type Modem = Dockerode['modem'];
 type BuildRequest = (options: object, ...rest: unknown[]) => void;
 
 /**
- * dockerode's modem over our own connections. What the modem reads from the environment by itself (DOCKER_HOST,
- * DOCKER_CERT_PATH) is kept from it: which engine is meant has been said already, and certificates of another are not
- * to be mixed in.
+ * Creates dockerode's modem on top of the pool. DOCKER_HOST and DOCKER_CERT_PATH are hidden from it, because the engine
+ * is already chosen and the certificates of another one must not be mixed in.
  */
 export function newModem(dockerode: typeof Dockerode, link: EngineLink): Modem {
   const modem: Modem = withoutDockerVariables(
@@ -110,12 +109,12 @@ export function newModem(dockerode: typeof Dockerode, link: EngineLink): Modem {
   Object.assign(modem, { agent: link });
   const inner = modem as unknown as { buildRequest: BuildRequest };
   const build = inner.buildRequest.bind(modem);
-  // An engine sends nobody elsewhere: a redirect fails instead of being followed.
+  // Engines never redirect, so a redirect fails instead of being followed.
   inner.buildRequest = (options, ...rest) => build({ ...options, maxRedirects: 0 }, ...rest);
   return modem;
 }
 
-// Its constructor reads them at once, and nobody else runs meanwhile.
+// This is safe, because the modem's constructor reads the variables synchronously.
 function withoutDockerVariables<T>(make: () => T): T {
   const names = Object.keys(process.env).filter((name) => name.startsWith('DOCKER_'));
   const kept = names.map((name) => [name, process.env[name]] as const);
@@ -127,18 +126,18 @@ function withoutDockerVariables<T>(make: () => T): T {
   }
 }
 
-// Every status is an answer to the modem: it would read a failure's text without a limit.
+// Make the modem accept every status. Otherwise it reads error responses without a size limit.
 const EVERY_STATUS = Object.fromEntries(
   Array.from({ length: 500 }, (_, index) => [index + 100, true]),
 );
 
-/** The beginning of the answer, whatever its status. */
+/** Sends a request, and resolves when the response starts, with any status. */
 export function dial(
   modem: Modem,
   options: Omit<Parameters<Modem['dial']>[0], 'statusCodes'>,
 ): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
-    // It takes the last character off a path with a question mark.
+    // The modem removes the last character of a path that contains a question mark.
     const path = options.path.includes('?') ? `${options.path}&` : options.path;
     const all = { ...options, path, isStream: true, statusCodes: EVERY_STATUS };
     modem.dial(all, (error, result) => {
@@ -149,12 +148,12 @@ export function dial(
 }
 
 const KEPT_STDERR = 4096;
-/** How long a program whose job is over may take to end, in milliseconds. */
+/** How long ssh may take to exit after SIGTERM. */
 const PATIENCE = 2000;
 
 /**
- * Arguments of ssh for a connection to the engine over there, as docker/cli cli/connhelper makes them. The user's own
- * ssh checks the host's key and finds ours; it asks nothing. `parseHost` lets no word through that could be an option.
+ * Builds the ssh arguments for a remote engine, like docker/cli cli/connhelper. The user's ssh verifies the host key
+ * and finds the login key, without prompts. `parseHost` rejects values that could be options.
  *
  * @param connectTimeout milliseconds
  */
@@ -169,7 +168,7 @@ export function sshArguments(host: EngineHost & { kind: 'ssh' }, connectTimeout:
   ];
 }
 
-/** A connection to an engine through the user's own ssh. Its failure is an `SshError` with what ssh said. */
+/** A connection to an engine through the user's ssh. It fails with an `SshError` that contains the output of ssh. */
 export class SshConnection extends Duplex {
   readonly #child: ChildProcessWithoutNullStreams;
   #said = '';
@@ -190,14 +189,14 @@ export class SshConnection extends Duplex {
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.#said = (this.#said + text).slice(-KEPT_STDERR);
     });
-    // Its end tells more than a pipe that broke.
+    // Ignored, because the exit of ssh explains more than a broken pipe.
     child.stdin.on('error', () => undefined);
     child.once('error', (error: NodeJS.ErrnoException) => {
       this.destroy(
         error.code === 'ENOENT' ? new SshError('the program "ssh" is not on PATH.') : error,
       );
     });
-    // Not 'close': a master connection that stays behind may hold its stderr open.
+    // Not 'close': an ssh master connection may keep stderr open.
     child.once('exit', (code, signal) => {
       this.#code = code ?? signal ?? 'unknown';
       this.#finish();
@@ -209,7 +208,8 @@ export class SshConnection extends Duplex {
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: (error?: Error) => void): void {
-    // Its memory is used again once it counts as written. Where the pipe broke, the end of ssh destroys this.
+    // Wait for the write, because the buffer is reused afterwards. If the pipe broke, the exit of ssh destroys this
+    // stream.
     this.#child.stdin.write(chunk, (error) => {
       if (!error) done();
     });
@@ -236,7 +236,7 @@ export class SshConnection extends Duplex {
     else this.destroy(new SshError(sshReason(this.#said, this.#code)));
   }
 
-  // What Node's HTTP client does to a socket and has no meaning here.
+  // Node's HTTP client calls these socket methods, which do not apply to ssh.
   setKeepAlive(): this {
     return this;
   }
@@ -256,7 +256,7 @@ export class SshConnection extends Duplex {
   }
 }
 
-/** What ssh said, in one line. */
+/** Formats the error output of ssh as one line. */
 export function sshReason(said: string, code: number | string): string {
   const lines = said
     .split(/\r?\n/)

@@ -3,7 +3,7 @@ import { extract, type Header } from 'tar-stream';
 import { isClusterBackupError } from '../../../../core/errors';
 import { dockerErrors } from './errors';
 
-/** Bytes besides the file's content: its headers, and what is read ahead. */
+/** Allows for tar headers and read-ahead, in addition to the content. */
 const OVERHEAD = 8 << 20;
 
 interface SmallFile {
@@ -12,10 +12,10 @@ interface SmallFile {
 }
 
 /**
- * The file that an engine's tar begins with; undefined where it is none, or too large.
+ * Reads the first entry of a tar from an engine. Returns undefined if it is not a file or is too large.
  *
- * @param most bytes that it may have; 0 reads no content
- * @throws `docker.badAnswer`, what the body fails with
+ * @param maxBytes 0 reads only the header
+ * @throws `docker.badAnswer`, or the error of the stream
  */
 export async function onlyFile(body: Readable, most: number): Promise<SmallFile | undefined> {
   const tar = extract();

@@ -7,7 +7,7 @@ interface TextRequest {
   where: string;
   /** For messages: "list its services". */
   purpose: string;
-  /** Bytes. */
+  /** The maximum size in bytes. */
   size: number;
   /** Milliseconds for a response of a few bytes. `Infinity`: no limit. */
   time: number;
@@ -16,7 +16,7 @@ interface TextRequest {
 /**
  * Reads a complete response of an engine.
  *
- * @throws `docker.badAnswer` if it is too large, `docker.timeout`, what the body fails with
+ * @throws `docker.badAnswer` if it is too large, `docker.timeout`, or the error of the stream
  */
 export function responseText(
   body: Readable,

@@ -17,28 +17,28 @@ import { dockerErrors } from './errors';
 import { hasTlsFields, IN_CLEAR, NOT_VERIFIED, type DockerConnection } from './fields';
 import { hostText, isLocal, parseHost, usesTls, type EngineHost } from './host';
 
-/** An engine on this machine takes a connection at once. */
+/** Short, because a local engine accepts a connection immediately. */
 const PROBE_MS = 1_000;
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** One engine, and how it is reached. Holds a key: never logged. */
+/** The resolved connection settings of an engine. They contain a private key: never log them. */
 export interface EngineTarget {
-  /** For people: `unix:///var/run/docker.sock`, `tcp://10.0.0.5:2376`, `ssh://ops@node1`. */
+  /** The address for messages: `unix:///var/run/docker.sock`, `tcp://10.0.0.5:2376`, `ssh://ops@node1`. */
   where: string;
-  /** What said so, for people: `the entry's host`, `the context "prod"`, `DOCKER_HOST`. */
+  /** The source of the address, for messages: `the entry's host`, `the context "prod"`, `DOCKER_HOST`. */
   from: string;
   host: EngineHost;
-  /** Of the user's own, with each request. */
+  /** The user's custom headers, sent with each request. */
   headers?: Readonly<Record<string, string>>;
   tls: TlsSettings | undefined;
   /** Milliseconds. */
   timeouts: { connect: number; headers: number; idle: number };
-  /** What is worth a warning and shows only now, e.g. a context that is not encrypted. */
+  /** Warnings that appear only after resolving, e.g. for an unencrypted context. */
   warnings: string[];
 }
 
-/** Where to look; left out: this system. For tests. */
+/** Lets tests override the default sockets. */
 export interface Places {
   sockets?: readonly string[];
 }
@@ -47,14 +47,14 @@ interface Meant {
   from: string;
   host: EngineHost;
   files: TlsFiles;
-  /** Encrypted whatever the address says. */
+  /** Forces TLS, regardless of the address. */
   tls?: boolean;
 }
 
 /**
- * Says which engine an entry means, in the order of Docker's own command line (docker/cli cli/command/cli.go
- * `resolveContextName`): what the entry names, then DOCKER_HOST, DOCKER_CONTEXT, the current context, and the sockets
- * at which an engine listens by default. Address and certificates always come from one and the same of these.
+ * Resolves the engine in the order of the Docker CLI (docker/cli cli/command/cli.go `resolveContextName`): the
+ * configuration, DOCKER_HOST, DOCKER_CONTEXT, the current context, then the default sockets. Address and certificates
+ * always come from the same source.
  *
  * @throws `docker.badConnection`, `docker.badContext`, `docker.badBundle`, `docker.noSocket`
  */
@@ -147,7 +147,7 @@ async function find(entry: DockerConnection, env: Environment, places: Places): 
   }
   const named = env['DOCKER_HOST'] || undefined;
   if (named !== undefined) return fromEnvironment(named, config, env);
-  // Docker's own `default` is what is there without a context.
+  // The context `default` means the same as no context.
   const context =
     entry.context ?? (env['DOCKER_CONTEXT'] || (await currentContext(config))) ?? 'default';
   if (context !== 'default') return fromContext(config, context);
@@ -169,7 +169,7 @@ async function fromEnvironment(text: string, config: string, env: Environment): 
   return { from: 'DOCKER_HOST', host, files: tls ? await tlsFilesIn(folder) : {}, tls };
 }
 
-/** Where Docker's own command line keeps its configuration. */
+/** Returns the configuration folder of the Docker CLI. */
 export function configFolder(env: Environment): string {
   return env['DOCKER_CONFIG'] || join(home(env), '.docker');
 }
@@ -178,7 +178,7 @@ function home(env: Environment): string {
   return env[process.platform === 'win32' ? 'USERPROFILE' : 'HOME'] || homedir();
 }
 
-/** Where an engine listens by default: the system's, a rootless one, Docker Desktop's. */
+/** Returns the default sockets of a system-wide engine, a rootless engine and Docker Desktop. */
 export function usualSockets(env: Environment): string[] {
   if (process.platform === 'win32') {
     return ['//./pipe/docker_engine', '//./pipe/dockerDesktopLinuxEngine'];
@@ -192,7 +192,10 @@ export function usualSockets(env: Environment): string[] {
   ];
 }
 
-/** The first that answers, else the first that is there: connecting to it will say what is wrong. */
+/**
+ * Returns the first socket that accepts a connection, or else the first that exists, so that connecting reports the
+ * problem.
+ */
 async function findSocket(sockets: readonly string[]): Promise<string> {
   for (const probe of [answers, exists]) {
     for (const socket of sockets) if (await probe(socket)) return socket;
@@ -202,7 +205,7 @@ async function findSocket(sockets: readonly string[]): Promise<string> {
   });
 }
 
-/** Told by a connection: a named pipe of Windows shows no rights, and a socket is left behind by an engine that ended. */
+/** Tests by connecting: a Windows named pipe shows no permissions, and a stopped engine leaves its socket behind. */
 function answers(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(path);

@@ -3,42 +3,42 @@ import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import type { Pace } from '../../pace';
 
-/** The time until an engine's answer begins: it can be cut short, and it has a limit. */
+/** Limits the time until a response starts, and makes the request cancellable. */
 export class AnswerWait {
   readonly #inner = new AbortController();
   readonly #cancel = (): void => this.#inner.abort();
   #timer: NodeJS.Timeout | undefined;
-  /** Why it was ended, where we ended it ourselves. */
+  /** The error that made this class abort the request. */
   failure: Error | undefined;
 
   /**
    * @param outer the caller's signal
-   * @param limit milliseconds; there is none where it is infinite
-   * @param late the error for an engine that did not answer
+   * @param limit milliseconds, or `Infinity`
+   * @param timeoutError creates the error for an engine that did not respond
    */
   constructor(
     private readonly outer: AbortSignal,
     private readonly limit: number,
     private readonly late: () => Error,
   ) {
-    // One signal ends many requests at once: Node would take them for a leak, and say so on the person's screen.
+    // One signal cancels many requests, and Node would print a warning about a listener leak.
     setMaxListeners(0, outer);
     outer.addEventListener('abort', this.#cancel, { once: true });
     if (outer.aborted) this.#cancel();
   }
 
-  /** Ends what was begun: by the caller, by us, or because all is over. */
+  /** Aborts on cancellation, on failure, and when the request is finished. */
   get signal(): AbortSignal {
     return this.#inner.signal;
   }
 
-  /** To be called when all has been sent. */
+  /** Starts the timer. Call it when the request has been sent. */
   readonly begin = (): void => {
     if (this.limit === Infinity) return;
     this.#timer = setTimeout(() => this.fail(this.late()), this.limit);
   };
 
-  /** To be called when the answer has begun. */
+  /** Stops the timer. Call it when the response starts. */
   answered(): void {
     clearTimeout(this.#timer);
   }
@@ -48,7 +48,7 @@ export class AnswerWait {
     this.#inner.abort();
   }
 
-  /** To be called when all is over. */
+  /** Call this when the request is finished. */
   stop(): void {
     this.outer.removeEventListener('abort', this.#cancel);
     clearTimeout(this.#timer);
@@ -56,24 +56,24 @@ export class AnswerWait {
   }
 }
 
-/** An answer whose head has come, whoever reads it. */
+/** A response whose headers have arrived, from either HTTP client. */
 export type Answer = Readable & Pick<IncomingMessage, 'statusCode' | 'headers' | 'complete'>;
 
-/** What may befall an answer, told to whoever words it. */
+/** Callbacks of a response body. The caller creates the errors. */
 interface BodyWatch {
   pace: Pace;
-  /** The error for a connection that broke or was ended early. */
+  /** Creates the error for a connection that broke or ended early. */
   broken: (cause: unknown, received: number) => Error;
-  /** The error for an engine that stopped sending, or nearly did. */
+  /** Creates the error for an engine that sends too little data. */
   silent: (received: number) => Error;
-  /** Called once, when all is over. */
+  /** Called once, when the stream is destroyed. */
   over: () => void;
 }
 
-/** Bytes of a transfer that wait here: few, so that V8 is done with them while they are young. */
+/** Small, so that V8 collects the buffers in its young generation. */
 const BUFFERED = 1 << 18;
 
-/** The bytes of an answer as they come. It ends only when the answer was whole. */
+/** Streams the body of a response. It ends normally only if the response was complete. */
 export class AnswerBody extends Readable {
   readonly #answer: Answer;
   readonly #watch: BodyWatch;
@@ -103,7 +103,7 @@ export class AnswerBody extends Readable {
 
   override _read(): void {
     if (!this.#answer.isPaused()) return;
-    // The time in which nobody wanted more is not the engine's.
+    // Time spent paused by back-pressure does not count against the engine.
     this.#watch.pace.restart();
     this.#answer.resume();
   }

@@ -5,23 +5,23 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { BLOCK, giveBack } from '../../../../core/lentBlocks';
 
-/** What may befall an upload, told to whoever words it. */
+/** The idle timeout and the callbacks of an upload. */
 interface UploadWatch {
-  /** Milliseconds in which the engine has to take a piece. */
+  /** Milliseconds within which the engine must accept a chunk. */
   idle: number;
-  /** Called when all of it has been sent. */
+  /** Called when everything has been sent. */
   sent: () => void;
-  /** Called when the engine took nothing more. */
+  /** Called when the engine stops accepting data. */
   silent: (bytes: number) => void;
-  /** Called when the source failed, so that the request is cut off and the engine never has a whole one. */
+  /** Called when the source fails. The caller must abort the request, so that the engine never gets a complete one. */
   failed: (error: unknown) => void;
 }
 
 /**
- * Sends a request with its bytes as they come. Not through dockerode's modem: that does not tell when a piece has been
- * sent, and its memory could not be used again.
+ * Sends a request with a streamed body. It bypasses dockerode's modem, which does not report when a chunk is sent, so
+ * its buffer could not be reused.
  *
- * @returns the beginning of the answer, which may come before all has been sent; `end` is to be called when all is over
+ * @returns the response, which may start before the upload ends, and `end`, which must be called afterwards
  */
 export function upload(
   options: RequestOptions,
@@ -34,14 +34,14 @@ export function upload(
     call.on('error', reject);
   });
   let bytes = 0;
-  /** Since when the engine has had a piece before it. */
+  /** When the write of the current chunk started. */
   let since = Infinity;
   const body = new Writable({
     highWaterMark: BLOCK,
     write(chunk: Buffer, _encoding, done) {
       since = Date.now();
       call.write(chunk, (error) => {
-        // What broke is told by the call.
+        // The error event of the request reports the failure.
         if (error) return;
         since = Infinity;
         bytes += chunk.length;

@@ -15,7 +15,7 @@ export function lateSteps(situation: Situation): RecoveryStep[] {
 
 const NO_QUORUM = { state: 'waiting', reason: 'The swarm has no quorum yet.' } as const;
 
-/** The dead first; those that may come back only when none is left. */
+/** Returns the dead managers, or if there are none, the absent ones that may still come back. */
 export function removable({ dead, absent }: Situation): SwarmNode[] {
   return dead.length > 0 ? dead : absent;
 }

@@ -12,19 +12,19 @@ const KEY = 'swarm-node.key';
 const COPY = 'swarm-node.key.locked';
 const MOUNT = '/certificates';
 
-/** The key file of the manager that an engine is, read and replaced through the engine itself. */
+/** The key file of a manager, accessed through its engine. */
 interface ManagerKeyFile {
   read(): Promise<string>;
-  /** Replaces it, the former one kept beside it as `swarm-node.key.locked`. */
+  /** Replaces the file, and keeps the previous one as `swarm-node.key.locked`. */
   replace(now: string, former: string): Promise<void>;
 }
 
 /**
- * Runs with access to a manager's key file, by a container that is created and never started and an empty image made
- * on the spot; both are gone afterwards.
+ * Runs work with access to a manager's key file, through an empty image and a container that is never started. Both are
+ * removed afterwards.
  *
- * @param root the engine's data root, as `/info` tells it
- * @throws `recovery.keyNotSeen` where the engine does not give the file
+ * @param root the engine's data root, from `/info`
+ * @throws `recovery.keyNotSeen` if the engine does not return the file
  */
 export async function withKeyFile<T>(
   engine: DockerEngine,
@@ -35,7 +35,7 @@ export async function withKeyFile<T>(
   const image = `cluster-backup-recovery:${randomUUID()}`;
   const [repo, tag] = image.split(':');
   const undo: (() => Promise<unknown>)[] = [];
-  // What was made is removed also when the person has cancelled.
+  // Uses its own signal, so that the cleanup also runs after a cancellation.
   const remove = (path: string) => () =>
     engine.json(path, {
       method: 'DELETE',
@@ -62,7 +62,7 @@ export async function withKeyFile<T>(
           NetworkDisabled: true,
           HostConfig: {
             NetworkMode: 'none',
-            // Not a bind of the short form: that would create a folder that is not there.
+            // Not the short form of a bind, which would create a missing folder.
             Mounts: [{ Type: 'bind', Source: `${root}/swarm/certificates`, Target: MOUNT }],
           },
         },
@@ -124,10 +124,10 @@ function tarOf(header: Parameters<Pack['entry']>[0], content = ''): Readable {
 }
 
 /*
- * `certificates/swarm-node.key` of a manager: the node's TLS key as PEM, in whose headers stands the key of its Raft
- * log. With autolock both are encrypted with the unlock key (the KEK): the TLS key as PKCS#8, the header as a
- * protobuf `MaybeEncryptedRecord` with NaCl's secretbox. Follows moby/swarmkit ca/keyreadwriter.go, manager/dek.go
- * and manager/encryption.
+ * A manager's `certificates/swarm-node.key` is the node's TLS key as PEM, with the key of its Raft log in the headers.
+ * With autolock, both are encrypted with the unlock key (the KEK): the TLS key as PKCS#8, the header as a protobuf
+ * `MaybeEncryptedRecord` with NaCl's secretbox. Follows moby/swarmkit ca/keyreadwriter.go, manager/dek.go and
+ * manager/encryption.
  */
 
 const PEM = /-----BEGIN ([A-Z0-9 ]+)-----\r?\n([\s\S]+?)\r?\n-----END \1-----/;
@@ -135,7 +135,7 @@ const ENCRYPTED = 'ENCRYPTED PRIVATE KEY';
 const RAFT_KEYS = new Set(['raft-dek', 'raft-dek-pending']);
 const SECRETBOX = 1;
 
-/** Whether a manager's key file can only be read with the unlock key: autolock is on. */
+/** Whether a manager's key file is encrypted, which means that autolock is on. */
 export function isLockedKey(text: string): boolean {
   const pem = PEM.exec(text);
   if (pem === null) throw badFile('it holds no PEM block');
@@ -143,10 +143,9 @@ export function isLockedKey(text: string): boolean {
 }
 
 /**
- * The same key file as it is without autolock, so that the engine starts, and can be made a cluster of its own,
- * without being asked for the unlock key.
+ * Returns the key file without autolock, so that the engine can start and form a new cluster without the unlock key.
  *
- * @param text the file as it is
+ * @param text the encrypted key file
  * @param unlockKey `SWMKEY-1-…`
  * @throws `recovery.wrongUnlockKey`, `recovery.badKeyFile`
  */
@@ -207,7 +206,7 @@ async function openHeader(value: string, kek: Buffer): Promise<string> {
       message: 'The unlock key does not open the key of this manager’s Raft log.',
     });
   }
-  // Field 2, bytes; no algorithm: not encrypted.
+  // Writes only field 2, the data. Without an algorithm, the record counts as unencrypted.
   return Buffer.concat([Buffer.from([0x12, plain.length]), plain]).toString('base64');
 }
 
@@ -217,7 +216,7 @@ interface EncryptedRecord {
   nonce: Buffer;
 }
 
-/** A protobuf message of a few short fields. */
+/** Parses a `MaybeEncryptedRecord`, a protobuf message with a few short fields. */
 function parseRecord(bytes: Buffer): EncryptedRecord {
   const record: EncryptedRecord = { algorithm: 0, data: Buffer.alloc(0), nonce: Buffer.alloc(0) };
   for (let at = 0; at < bytes.length;) {

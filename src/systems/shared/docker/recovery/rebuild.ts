@@ -10,15 +10,15 @@ import type { RecoveryRun } from './run';
 import { listenAddress, openable } from './steps';
 import { hasQuorum, listNodes } from './survey';
 
-/** What an engine says whose former manager still has its files, or its port. */
+/** Matches the errors of an engine whose previous manager still uses its files or its port. */
 const HELD = /already locked|address already in use/;
 /**
- * For how long a rebuild is asked for then, in milliseconds. A manager that could not start can leave its port to Go's
- * garbage collector (swarmkit's serveListener, once its context has ended), which comes every two minutes at the latest.
+ * How long to retry a rebuild after such an error. A manager that failed to start may keep its port until Go's garbage
+ * collector runs (swarmkit's serveListener, once its context has ended), which happens at least every two minutes.
  */
 const PATIENCE = 180_000;
 
-/** Unlocks one manager. The engine answers only when the swarm has a leader, so its state is watched beside. */
+/** Unlocks one manager. The engine responds only once the swarm has a leader, so its state is polled in parallel. */
 export async function unlock(run: RecoveryRun): Promise<void> {
   const { situation, context } = run;
   const seen = run.chosen(situation.locked);
@@ -42,7 +42,7 @@ export async function unlock(run: RecoveryRun): Promise<void> {
   try {
     await run.until('it is unlocked', 60, async () => {
       if (refused !== undefined) return true;
-      // A locked manager answers at once; one that looks for a leader takes 20 seconds to say how it is.
+      // A locked manager responds immediately. One that is looking for a leader takes 20 seconds.
       const state = await localState(engine, run.signal, 3).catch((error: unknown) => {
         if (hasCode(error, 'docker.timeout')) return 'active';
         throw error;
@@ -54,16 +54,16 @@ export async function unlock(run: RecoveryRun): Promise<void> {
     await request;
   }
   if (refused !== undefined && (await localState(engine, run.signal)) === 'locked') {
-    // Versions differ in how they say that a key is wrong; that it answers and stays locked is the same in all.
+    // Versions report a wrong key differently, but all of them respond and stay locked.
     if (!('status' in refused)) throw refused;
     throw recoveryErrors.wrongUnlockKey({
       message: `${seen.name} does not take this unlock key.`,
       cause: refused,
     });
   }
-  // Those that are still locked are no help: the next one is unlocked first.
+  // Do not wait for a leader while other managers are still locked.
   if (situation.locked.length > 1) return;
-  // With its lock off it may find the others and a leader, or not.
+  // The unlocked manager may or may not find a leader.
   await run
     .until('it has a leader', 15, () => quorumAt(engine, run))
     .catch((error: unknown) => {
@@ -71,7 +71,7 @@ export async function unlock(run: RecoveryRun): Promise<void> {
     });
 }
 
-/** Opens a manager's key file with the unlock key. */
+/** Decrypts a manager's key file with the unlock key. */
 export async function openKey(run: RecoveryRun): Promise<void> {
   const seen = run.chosen(openable(run.situation));
   const unlockKey = run.answer('unlockKey');
@@ -89,7 +89,7 @@ export async function openKey(run: RecoveryRun): Promise<void> {
   });
 }
 
-/** Rebuilds the swarm on one manager, after a look at whether autolock would make that fail. */
+/** Rebuilds the swarm on one manager, after checking that autolock is off. */
 export async function forceNewCluster(run: RecoveryRun): Promise<void> {
   const { context, situation } = run;
   const seen = run.chosen(situation.leaderless);
@@ -118,13 +118,13 @@ export async function forceNewCluster(run: RecoveryRun): Promise<void> {
 }
 
 /**
- * Has an engine make a new swarm of what it knows. The manager that it stops for that may hold its files and its port
- * longer (moby/swarmkit#1421): then the engine is in no swarm, and only the same call takes it up again. So it is made
- * again, also where it was cancelled meanwhile.
+ * Makes an engine form a new swarm from its own state. Its stopped manager may keep its files and port for a while
+ * (moby/swarmkit#1421). The engine is then in no swarm, and only the same request recovers it, so the request is
+ * retried even after a cancellation.
  *
- * @param options.waits called once, when the engine is to be asked again
- * @param options.pause milliseconds between two calls
- * @param options.patience milliseconds until no further call is made
+ * @param options.onRetry called once, before the first retry
+ * @param options.pause milliseconds between attempts
+ * @param options.timeoutMs the time after which no further attempt is made
  */
 export async function rebuildOn(
   engine: Pick<DockerEngine, 'json'>,
@@ -134,7 +134,7 @@ export async function rebuildOn(
 ): Promise<void> {
   const end = performance.now() + patience;
   for (let isFirst = true; ; isFirst = false) {
-    // Once begun it is not to be cut off half-way: the engine finishes in any case.
+    // Retries are not cancellable: the engine finishes a started rebuild in any case.
     const late = AbortSignal.timeout(180_000);
     try {
       await engine.json('/swarm/init', {
@@ -166,9 +166,9 @@ interface RebuildOptions {
 }
 
 /**
- * An engine that was unlocked and finds no leader waits for one, and lets no other change of its swarm through until
- * it has one. A rebuild would queue up behind, and be carried out when the quorum is back: that must not be. Asking it
- * to unlock what is not locked changes nothing and tells whether it would wait.
+ * Fails if the engine is waiting for a leader after an unlock, which blocks all other changes to its swarm. A rebuild
+ * would be queued and run when the quorum returns, which must not happen. The test is an unlock request, which changes
+ * nothing on an unlocked engine but blocks in the same way.
  */
 async function refuseWhileBusy(
   engine: DockerEngine,

@@ -18,7 +18,9 @@ import {
 } from './survey';
 import type { ListedEngines, SeenEngine } from './survey';
 
-/** Where the walk back from lost quorum stands. Asks every engine of the entry; changes nothing. */
+/**
+ * Returns the current state of the recovery from a lost quorum. Queries all configured engines, and changes nothing.
+ */
 export async function readRecovery(swarm: ListedEngines, context: RunContext): Promise<Recovery> {
   return walkOf((await surveyEngines(swarm, context)).survey);
 }
@@ -34,10 +36,10 @@ const ACTIONS: Readonly<Record<string, (run: RecoveryRun) => Promise<void>>> = {
 };
 
 /**
- * Takes one step, if what is seen now allows it, and says where the walk stands afterwards. A step that is done
- * already changes nothing.
+ * Runs one step if the current state allows it, and returns the new state of the recovery. A step that is already done
+ * changes nothing.
  *
- * @param answers to the step's questions; secrets are used and forgotten
+ * @param answers to the step's questions; secrets are not stored
  * @throws `recovery.*`, `docker.*`
  */
 export async function takeRecoveryStep(
@@ -52,7 +54,7 @@ export async function takeRecoveryStep(
   if (step === undefined) {
     throw recoveryErrors.unknownStep({ message: `There is no recovery step "${id}".` });
   }
-  // A rebuild asked for where a quorum exists is a mistake worth words; all else that is done is done.
+  // A rebuild while a quorum exists is a mistake, so it is an error. Repeating any other completed step does nothing.
   if (id === 'forceNewCluster' && survey.lead !== undefined) {
     throw recoveryErrors.quorumExists({
       message: `${survey.lead.name} has a quorum, so the swarm is not rebuilt: ${walk.summary}`,
@@ -103,7 +105,7 @@ async function removeNode(run: RecoveryRun, id: string, entry: string): Promise<
   });
 }
 
-/** Removes managers that are gone; those that still count are demoted first. */
+/** Removes lost managers. Those that still count for the quorum are demoted first. */
 async function removeOld(run: RecoveryRun): Promise<void> {
   const { situation, signal, context } = run;
   const lead = run.engine(situation.lead);
@@ -127,7 +129,9 @@ async function removeOld(run: RecoveryRun): Promise<void> {
   }
 }
 
-/** One engine leaves what it is in and joins as a manager; what its old entry was told is carried over. */
+/**
+ * Makes one engine leave its old swarm and join as a manager, with the labels and availability of its old node entry.
+ */
 async function joinOther(run: RecoveryRun): Promise<void> {
   const { situation, signal, context } = run;
   const seen = run.chosen(situation.outsiders);
@@ -183,14 +187,14 @@ async function joinOther(run: RecoveryRun): Promise<void> {
   await run.until(`${seen.name} has its labels`, 20, async () => {
     const now = (await listNodes(lead, signal)).find((n) => n.ID === joined.ID);
     if (now === undefined) return undefined;
-    // Fails when the node was changed meanwhile; then it is read anew.
+    // Fails if the node has changed in the meantime. The next attempt reads it again.
     await updateNode(lead, now, { Labels: Labels ?? {}, Availability }, signal);
     return true;
   });
   await removeNode(run, former.ID, `the old entry of ${seen.name}`);
 }
 
-/** The entry the engine has had: by its id, or by its name where it no longer knows it. */
+/** Finds the engine's old node entry by ID, or by name if the engine has lost its ID. */
 function oldEntry(seen: SeenEngine, nodes: readonly SwarmNode[]): SwarmNode | undefined {
   return (
     nodes.find((n) => n.ID === seen.nodeId) ??
@@ -230,7 +234,7 @@ async function waitHealthy(run: RecoveryRun): Promise<void> {
   );
 }
 
-/** New join tokens, and a new unlock key where there is one. */
+/** Rotates the join tokens, and the unlock key if autolock is on. */
 async function rotate(run: RecoveryRun): Promise<void> {
   const { signal, situation } = run;
   const lead = run.engine(situation.lead);

@@ -56,7 +56,7 @@ export const recoveryErrors = errorTable('recovery', {
   },
 });
 
-/** One step being taken: what was seen, what was answered, and the engines to ask. */
+/** The context of one running step: the situation, the user's answers and the engines. */
 export class RecoveryRun {
   constructor(
     readonly situation: Situation,
@@ -69,7 +69,7 @@ export class RecoveryRun {
     return this.context.signal;
   }
 
-  /** The connection behind an engine that was seen. */
+  /** Returns the connection to a surveyed engine. */
   engine(seen: SeenEngine | undefined): DockerEngine {
     const engine = seen && this.engines.get(seen);
     if (engine === undefined) {
@@ -78,7 +78,7 @@ export class RecoveryRun {
     return engine;
   }
 
-  /** The engine that was chosen; where there is only one, that one. */
+  /** Returns the engine that the user selected, or the only one. */
   chosen(engines: readonly SeenEngine[]): SeenEngine {
     const wanted = this.answers['engine'];
     const [only] = engines;
@@ -102,10 +102,10 @@ export class RecoveryRun {
   }
 
   /**
-   * Asks until something is given.
+   * Polls until `probe` returns a value.
    *
-   * @param what for the error: "the swarm has a leader"
-   * @param seconds until it gives up with `recovery.notInTime`
+   * @param condition for the error: "the swarm has a leader"
+   * @param seconds the time after which it throws `recovery.notInTime`
    */
   async until<T>(
     what: string,
@@ -116,7 +116,7 @@ export class RecoveryRun {
     const end = performance.now() + seconds * 1000;
     for (;;) {
       if (this.signal.aborted) throw coreErrors.cancelled({ message: 'Cancelled.' });
-      // Engines answer with errors while they change their state.
+      // Engines respond with errors while their state changes.
       const given = await probe().catch(() => undefined);
       if (given !== undefined) return given;
       if (performance.now() > end) {

@@ -2,7 +2,7 @@ import type { RecoveryQuestion } from '../../../../core/recovery';
 import { counted } from '../../../../text/figures';
 import { nodeName, type SeenEngine, type Situation } from './survey';
 
-/** What an engine is, in a few words. */
+/** Describes the state of an engine in a few words. */
 export function engineWords(engine: SeenEngine, situation: Situation): string {
   const version = engine.version === undefined ? '' : `, Docker ${engine.version}`;
   const address = engine.address === undefined ? '' : `, ${engine.address}`;
@@ -18,7 +18,7 @@ export function engineWords(engine: SeenEngine, situation: Situation): string {
   return `${is()}${address}${version}`;
 }
 
-/** One row an engine, then one a manager that is only heard of. */
+/** Returns one row for each engine, then one for each manager that only other nodes report. */
 export function engineFacts(situation: Situation): [string, string][] {
   const { engines, lead } = situation;
   const facts: [string, string][] = engines.map((e) => [e.name, engineWords(e, situation)]);
@@ -41,7 +41,7 @@ export function engineFacts(situation: Situation): [string, string][] {
   return facts;
 }
 
-/** The matter in one sentence. */
+/** Summarizes the situation in one sentence. */
 export function summaryOf(situation: Situation): string {
   const { engines, lead, leaderless, locked, managers, dead, outsiders, short } = situation;
   if (lead === undefined) {
@@ -67,7 +67,7 @@ export function summaryOf(situation: Situation): string {
   return matters.length === 0 ? `${has}, all services run.` : `${has}; ${matters.join('; ')}.`;
 }
 
-/** A choice of engines, asked only where there is one. */
+/** Returns a question to select an engine, or none if there is only one. */
 export function engineQuestion(
   title: string,
   engines: readonly SeenEngine[],

@@ -6,7 +6,7 @@ import { engineFacts, engineQuestion, summaryOf, unlockKeyQuestion } from './ste
 import { commentText, shellWord } from '../../../../text/escape';
 import { counted } from '../../../../text/figures';
 
-/** Works out the walk from what was seen, and from nothing else: so it can be left and taken up again. */
+/** Derives the recovery steps from the survey alone, so that a recovery can be interrupted and continued. */
 export function walkOf(survey: Survey): Recovery {
   const situation = situationOf(survey);
   const steps = [
@@ -131,7 +131,7 @@ function unlock(situation: Situation): RecoveryStep {
   };
 }
 
-/** Managers whose key may have to be opened before one is rebuilt on. */
+/** Returns the managers whose key may have to be decrypted before a rebuild. */
 export function openable({
   leaderless,
   locked,
@@ -215,7 +215,7 @@ function ownAddress(engine: SeenEngine | undefined): string | undefined {
   return engine?.remoteManagers.find((m) => m.id === engine.nodeId)?.address;
 }
 
-/** Where a manager listens, as `swarm init` takes it. */
+/** Returns the listen address of a manager, in the form for `swarm init`. */
 export function listenAddress(engine: SeenEngine): string {
   return `0.0.0.0:${portOf(ownAddress(engine))}`;
 }

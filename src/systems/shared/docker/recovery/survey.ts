@@ -10,66 +10,66 @@ import {
 } from '../cluster/wire';
 import type { DockerEngine } from '../engine/engine';
 
-/** An engine of the entry, not asked yet. */
+/** A configured engine that is not connected yet. */
 interface ListedEngine {
-  /** The node's host name, where the entry names it. */
+  /** The node's host name, if it is configured. */
   node: string | undefined;
   open: () => Promise<DockerEngine>;
 }
 
-/** The engines of a cluster's entry, the main one first. */
+/** The configured engines of a cluster, with the main engine first. */
 export interface ListedEngines {
   listed(): ListedEngine[];
 }
 
-/** Whether a node takes part in the managers' votes; an entry of a manager that does not is a left-over. */
+/** Whether a node is a voting manager. A manager entry that does not vote is a leftover. */
 export function isMember({ ManagerStatus }: Pick<SwarmNode, 'ManagerStatus'>): boolean {
   return ManagerStatus !== undefined;
 }
 
-/** What one engine says, or that it does not. Holds no secret. */
+/** The state that an engine reported, or why it did not respond. Contains no secret. */
 export interface SeenEngine {
   where: string;
-  /** Its name, or the one of the entry, or the address. */
+  /** The reported name, or else the configured name, or else the address. */
   name: string;
-  /** Why it did not answer. */
+  /** Why the engine did not respond. */
   reason?: string;
   version?: string;
   rootDir?: string;
   nodeId?: string;
-  /** Under which it is known to the others. */
+  /** The address that the engine advertises to other nodes. */
   address?: string;
   state: 'silent' | 'inactive' | 'pending' | 'active' | 'error' | 'locked';
-  /** A manager, with a leader or without. */
+  /** Whether the node is a manager, with or without a leader. */
   manager: boolean;
-  /** What it says is wrong. */
+  /** The swarm error that the engine reports. */
   error?: string;
   remoteManagers: { id: string; address: string }[];
-  /** The list of nodes, where it gives it. */
+  /** The list of nodes, if the engine can provide it. */
   nodes?: SwarmNode[];
 }
 
 interface SeenService {
   name: string;
-  /** Jobs end; they are not waited for. */
+  /** Jobs run to completion, so the recovery does not wait for them. */
   job: boolean;
   running: number | undefined;
   desired: number | undefined;
 }
 
-/** All that is known of a cluster at one moment; the walk is worked out from it alone. */
+/** The state of a cluster at one moment. The recovery steps depend on nothing else. */
 export interface Survey {
   engines: SeenEngine[];
-  /** The engine that speaks for a swarm with quorum. */
+  /** An engine whose swarm has a quorum. */
   lead?: SeenEngine;
   autolock?: boolean;
   services: SeenService[];
 }
 
-/** Seconds; a manager that has lost its leader takes 20 to say so. */
+/** A manager that has lost its leader takes 20 seconds to respond. */
 const PATIENCE = 25;
 
-/** Looks at all engines at once; one that does not answer is told, not thrown. */
+/** Queries all engines in parallel. One that does not respond is listed as such, instead of causing an error. */
 export async function surveyEngines(
   swarm: ListedEngines,
   context: Pick<RunContext, 'signal' | 'progress' | 'log'>,
@@ -114,7 +114,7 @@ export async function surveyEngines(
   return { survey, engines: open };
 }
 
-/** What the swarm itself says, asked of an engine with quorum. */
+/** Reads the autolock setting and the services from an engine with a quorum. */
 export async function readLead(
   engine: DockerEngine,
   signal: AbortSignal,
@@ -182,8 +182,8 @@ function isSame(one: SeenEngine, other: SeenEngine): boolean {
 }
 
 /**
- * Whether a majority of the managers is there. A leader that has just lost the others still answers for some
- * seconds: its own word is not enough.
+ * Whether a majority of the managers is reachable. A response alone proves nothing: a leader that has just lost the
+ * others keeps responding for some seconds.
  */
 export function hasQuorum({ nodes }: Pick<SeenEngine, 'nodes'>): boolean {
   if (nodes === undefined) return false;
@@ -192,23 +192,22 @@ export function hasQuorum({ nodes }: Pick<SeenEngine, 'nodes'>): boolean {
   return reachable.length * 2 > managers.length;
 }
 
-/** A survey, told apart by what each thing means for the walk. */
+/** A survey with its engines and nodes classified for the recovery. */
 export interface Situation extends Survey {
-  /** Managers that answer and have no leader. */
+  /** Managers that respond but have no leader. */
   leaderless: SeenEngine[];
   locked: SeenEngine[];
-  /** Engines that have to leave what they are in, or are in nothing, before they can join the swarm that lives. */
+  /** Engines that are in an old swarm or in none, and have to join the surviving swarm. */
   outsiders: SeenEngine[];
-  /** Entries of managers that can't come back, as the swarm was rebuilt without them. */
+  /** Entries of managers that can't come back, because the swarm was rebuilt without them. */
   dead: SwarmNode[];
-  /** Managers that belong to the swarm and are not there now; they may come back. */
+  /** Managers that belong to the swarm but are unreachable. They may come back. */
   absent: SwarmNode[];
   managers: { reachable: number; all: number };
   /** Services that run fewer tasks than they should. */
   short: string[];
 }
 
-/** Works out what a survey means. */
 export function situationOf(survey: Survey): Situation {
   const { engines, lead, services } = survey;
   const nodes = lead?.nodes ?? [];
@@ -220,7 +219,7 @@ export function situationOf(survey: Survey): Situation {
     lead === undefined
       ? []
       : answering.filter((e) => e !== lead && !locked.includes(e) && !belongs(e, nodes));
-  // Its old entry says what it was told, e.g. labels: that is carried over when it joins.
+  // Keep the old entry of an engine that can still join, so that its labels can be carried over.
   const lives = (n: SwarmNode) =>
     outsiders.some((e) => (e.nodeId === undefined ? e.name === nodeName(n) : e.nodeId === n.ID));
   return {
@@ -238,7 +237,7 @@ export function situationOf(survey: Survey): Situation {
   };
 }
 
-/** A locked engine does not say who it is; its address does. */
+/** Matches by address, because a locked engine does not report its node ID. */
 function mayBelong(engine: SeenEngine, { lead }: Survey): boolean {
   if (lead === undefined) return true;
   return (lead.nodes ?? []).some(
@@ -253,21 +252,21 @@ function belongs(engine: SeenEngine, nodes: readonly SwarmNode[]): boolean {
   const node = nodes.find((n) => n.ID === engine.nodeId);
   if (node === undefined || engine.state === 'inactive') return false;
   if (isMember(node)) return engine.manager;
-  // Of the old managers: it lives on in a swarm that was rebuilt without it.
+  // An old manager that is still running does not belong to a swarm that was rebuilt without it.
   return node.Spec.Role !== 'manager';
 }
 
-/** `10.0.0.1` of `10.0.0.1:2377`. */
+/** Returns `10.0.0.1` for `10.0.0.1:2377`. */
 export function hostOf(address: string): string {
   return address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
 }
 
-/** The port that managers speak on, 2377 unless told otherwise. */
+/** Returns the port of a manager address, by default 2377. */
 export function portOf(address: string | undefined): string {
   return /:(\d+)$/.exec(address ?? '')?.[1] ?? '2377';
 }
 
-/** A node's name for people. */
+/** Returns the display name of a node. */
 export function nodeName(node: SwarmNode): string {
   return node.Description?.Hostname ?? node.ID;
 }
