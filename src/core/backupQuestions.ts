@@ -3,7 +3,7 @@ import type { BackupChoices } from './model';
 import type { PlanLine, PlanQuestion } from './plan';
 import type { BackupModeInfo, BackupPlan, Capabilities } from './ports';
 
-/** Whether a backup in a mode, the usual one when left out, is planned before it starts. */
+/** Whether a backup in this mode is planned before it starts. Default: the first mode. */
 export function announces(
   { announces: modesOrAll = false, modes }: Pick<Capabilities, 'announces' | 'modes'>,
   mode = modes[0]?.id ?? '',
@@ -11,22 +11,22 @@ export function announces(
   return typeof modesOrAll === 'boolean' ? modesOrAll : modesOrAll.includes(mode);
 }
 
-/** Whether a mode's backup can be placed: the server that takes it, or what it is taken of, can be chosen. */
+/** Whether the user can choose the server or environment for a backup in this mode. */
 export function canPlace(
   { takenOn, modes }: Pick<Capabilities, 'takenOn' | 'modes'>,
   mode: string,
 ): boolean {
   if (takenOn === undefined) return false;
-  // What the platform keeps itself it makes where it likes, unless it says otherwise.
+  // By default, a platform decides for itself where it makes its backups.
   return takenOn.modes?.includes(mode) ?? modes.find(({ id }) => id === mode)?.hosted !== true;
 }
 
 /**
- * What can be chosen of a backup, as questions that all have their answer: who changes nothing is asked nothing.
+ * Returns the choices of a backup as questions with default answers, so that the user need not answer any.
  *
- * @param plan what the cluster says of the backup as it is chosen now
- * @param options.modes that come into question
- * @param options.fixed what was chosen by where the command was called
+ * @param plan the cluster's plan for the current choices
+ * @param options.modes the modes to offer
+ * @param options.fixed the choices that follow from where the command was called
  */
 export function backupQuestions(
   capabilities: Capabilities,
@@ -61,7 +61,7 @@ function optionOf({ id, title, description }: Record<'id' | 'title' | 'descripti
   return { value: id, label: title, detail: description };
 }
 
-/** The choices with one answer changed; parts that are the usual ones are none. */
+/** Returns the choices with one answer changed. The default parts are not stored as a choice. */
 export function withBackupAnswer(
   { parts = [] }: Pick<Capabilities, 'parts'>,
   chosen: BackupChoices,
@@ -80,7 +80,10 @@ export interface OpenQuestion {
   question: PlanQuestion;
 }
 
-/** The first question of a plan that has to be answered; one with an answer that holds by itself has not. */
+/**
+ * Returns the first question of a plan that needs an answer. A question with a default needs none, unless its line is a
+ * blocker.
+ */
 export function openQuestion(
   items: readonly PlanLine[],
   answers: Readonly<Record<string, string>>,

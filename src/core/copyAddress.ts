@@ -1,17 +1,17 @@
-/** Where copies of backups lie, as the configuration and manifests name it: one text, without any secret. */
+/** A parsed copy location. The configuration and manifests store it as one string without secrets. */
 export type CopyAddress =
   | {
       kind: 's3';
       bucket: string;
-      /** Of the names in the bucket, without slashes at its ends. */
+      /** Has no leading or trailing slashes. */
       prefix: string;
       options: Partial<Record<S3Option, string>>;
     }
-  /** `remote` as rclone itself takes it: `NAME:PATH`. */
+  /** `remote` is in rclone's own form: `NAME:PATH`. */
   | { kind: 'rclone'; remote: string }
   | { kind: 'folder'; path: string };
 
-/** What may follow a bucket's address, as `?name=value&…`; the rest comes from the environment and the profile. */
+/** The options of a bucket's address, `?name=value&…`. Other settings come from the environment and the profile. */
 export const S3_OPTIONS = {
   endpoint: 'address of an S3-compatible server',
   region: 'region of the bucket',
@@ -24,20 +24,20 @@ export const S3_OPTIONS = {
 
 export type S3Option = keyof typeof S3_OPTIONS;
 
-/** Whether a text names a remote location, and no file or folder of this machine. */
+/** Whether a text names a remote location, and not a local file or folder. */
 export function isRemote(text: string): boolean {
   return /^(s3:\/\/|rclone:)/i.test(text);
 }
 
-/** Absolute, from here or from the home folder. Without any of these, a colon makes it an address. */
+/** A path that is absolute, or starts with `.` or `~`. Any other text with a colon is an address. */
 const FOLDER = /^(?:[/\\]|~(?:[/\\]|$)|\.{1,2}(?:[/\\]|$)|[a-z]:[/\\]|[^:]*$)/i;
 
 /**
- * Reads an address as it stands: names may contain any character. The type of a location is never guessed, as a mistyped
- * remote would become a folder on the same disk.
+ * Parses an address literally: names may contain any character. The type of a location is never guessed, because a
+ * mistyped remote would become a folder on the same disk.
  *
  * @param text `s3://BUCKET/PREFIX?option=value`, `rclone:REMOTE:PATH`, or a folder
- * @returns why it is no such address, with the correct spelling
+ * @returns the address, or an error message with the correct spelling
  */
 export function readCopyAddress(text: string): CopyAddress | string {
   if (/^s3:\/\//i.test(text)) return readBucket(text);
@@ -49,12 +49,15 @@ export function readCopyAddress(text: string): CopyAddress | string {
   return text !== '' && FOLDER.test(text) ? { kind: 'folder', path: text } : spelling(text);
 }
 
-/** How to write what other programs write differently. A login is never repeated: it may contain a password. */
+/**
+ * Suggests our spelling for an address in another program's form. It never repeats a login, which may contain a
+ * password.
+ */
 function spelling(text: string): string {
   const [, file] = /^file:(?:\/\/)?(\/[^]*)$/i.exec(text) ?? [];
   if (file !== undefined) return `Write a folder as its path: "${file}"`;
   const folder = text.includes('@') ? '' : `, or "./${text}" for a folder on this machine`;
-  // As restic writes it, with a server or without.
+  // The form of restic, with or without a server.
   const [, server, bucket] =
     /^s3:\/*(?:(https?:\/\/[^/@]+)\/+|[^/@]+\.amazonaws\.com\/+)?((?!https?:)[^/@][^@]*)$/i.exec(
       text,
@@ -102,7 +105,9 @@ function readBucket(text: string): CopyAddress | string {
   return { kind: 's3', bucket, prefix: decoded(prefix).replace(/^\/+|\/+$/g, ''), options };
 }
 
-/** `my%20folder` has always meant "my folder"; "100% sure" is no such encoding, and taken as it stands. */
+/**
+ * Decodes `my%20folder`, as all versions have. A text like "100% sure" is not valid encoding, and is used literally.
+ */
 function decoded(prefix: string): string {
   try {
     return decodeURIComponent(prefix);
@@ -120,23 +125,23 @@ function endpointProblem(endpoint: string): string | undefined {
     if (username !== '' || password !== '') return NO_SECRET;
     if (protocol === 'http:' || protocol === 'https:') return undefined;
   } catch {
-    // Told below.
+    // Reported below.
   }
   return 'Write the endpoint as an address like https://s3.example.com';
 }
 
-/** Only a bucket's address has options: a question mark that none follows belongs to a name. */
+/** Only a bucket's address has options. A question mark without an option after it is part of a name. */
 function splitOptions(text: string): [path: string, options: string] {
   const [, path = text, options = ''] = /^(s3:\/\/[^]*)\?([\w-]+=[^]*|)$/i.exec(text) ?? [];
   return [path, options];
 }
 
-/** A question mark of the path that would begin options is followed by one that does. */
+/** If a question mark in the path would be read as the start of options, another one is appended. */
 function withOptions(path: string, options: string): string {
   return options === '' && splitOptions(path)[0] === path ? path : `${path}?${options}`;
 }
 
-/** What an address begins with that is no folder's name: `rclone:nas:/` and `rclone:nas:` are different places. */
+/** The part of an address before its folder names. `rclone:nas:/` and `rclone:nas:` are different locations. */
 const ROOT = /^(?:rclone:[^:]*:\/?|s3:\/\/|[a-z]:[/\\]|\/)?/i;
 
 function withoutSlashes(path: string): string {
@@ -144,14 +149,14 @@ function withoutSlashes(path: string): string {
   return root + path.slice(root.length).replace(/\/+$/, '');
 }
 
-/** The address of a file at a location: its name is put behind the path, before the options. */
+/** Returns the address of a file at a location. The name goes between the path and the options. */
 export function joinAddress(address: string, name: string): string {
   const [path, options] = splitOptions(address);
   const top = withoutSlashes(path);
   return withOptions(`${top}${ROOT.exec(top)?.[0] === top ? '' : '/'}${name}`, options);
 }
 
-/** Takes `CLUSTER/FILE` off the end of an address; undefined where there is no such end. */
+/** Splits `CLUSTER/FILE` off the end of an address. Returns undefined if it does not end that way. */
 export function splitAddress(
   text: string,
 ): { address: string; cluster: string; file: string } | undefined {
@@ -171,12 +176,12 @@ function hasControl(text: string): boolean {
   return /[\0-\x1f\x7f]/.test(text);
 }
 
-/** An address that is not valid, for messages: what stands before an "@" may be a password. */
+/** Hides the text before an "@" in an invalid address, because it may be a password. */
 export function withoutLogin(text: string): string {
   return text.replace(/^([a-z0-9]*:\/*)?[^]*@/i, '$1…@');
 }
 
-/** A location in few words: without the options of its address. */
+/** Returns a location's address without its options, for display. */
 export function placeText(to: string): string {
   return splitOptions(to)[0];
 }

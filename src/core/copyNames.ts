@@ -1,14 +1,17 @@
 import type { Backup, Manifest } from './model';
 
-/** A copy's file: those that were adopted may be called alike, or be written over, so there each has a name of its own. */
+/**
+ * Returns a unique file name for a copy. Imported files may share a name or be overwritten, so their copies get a part
+ * of the ID.
+ */
 export function copyName({ id, file }: Pick<Manifest, 'id' | 'file'>): string {
   const own = id.slice(-6).toLowerCase();
   return file.toLowerCase().includes(own) ? file : `${own}-${file}`;
 }
 
 /**
- * Folders at a location that may have copies of these backups. Files in the vault keep their names when their cluster is
- * renamed, so they show what it was called when the copies were made.
+ * Returns the folders at a location that may have copies of these backups. Files in the vault keep their names when a
+ * cluster is renamed, so they show its previous names.
  */
 export function copyFolders(cluster: string, backups: readonly Pick<Backup, 'manifest'>[]) {
   const former = backups.flatMap(

@@ -2,10 +2,9 @@ import { placeText } from './copyAddress';
 import type { CopyReport, UnreadableCopy } from './operations/copyLocation';
 import type { CopyNote } from './operations/copyNotes';
 
-/** Copies that are named in one sentence. */
 const NAMED = 5;
 
-/** A sentence or two for each reason why copies at a location can't be read, with the names of the copies. */
+/** Returns one message for each reason why copies at a location can't be read, with the names of the copies. */
 export function unreadableTexts(to: string, copies: readonly UnreadableCopy[]): string[] {
   const reasons = new Map<string, string[]>();
   for (const { name, error } of copies) {
@@ -20,7 +19,7 @@ export function unreadableTexts(to: string, copies: readonly UnreadableCopy[]): 
   });
 }
 
-/** What else is to be said about a location, apart from what was copied, deleted or failed: a sentence or two each. */
+/** Returns the messages about a location other than what was copied, deleted or failed. */
 export function remarksOn(report: CopyReport): string[] {
   const { to, stored, rule, unreadable = [], notRemoved, error } = report;
   const count = notRemoved?.ids.length ?? 0;
@@ -38,7 +37,10 @@ export function remarksOn(report: CopyReport): string[] {
   ];
 }
 
-/** Whether a copy is known to be intact, and how. @param time words an ISO time */
+/**
+ * Describes whether and how a copy was verified.
+ * @param time formats an ISO time
+ */
 export function copyState(
   { verified, checked, unreadable }: CopyNote,
   time: (iso: string) => string,

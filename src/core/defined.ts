@@ -1,4 +1,4 @@
-/** The members that are not undefined, to spread into an object whose optional members must be left out. */
+/** Returns the members that are not undefined, for spreading into an object whose optional members must be absent. */
 export function defined<const T extends object>(members: T): Defined<T> {
   const result: Record<string, unknown> = {};
   for (const key in members) if (members[key] !== undefined) result[key] = members[key];

@@ -2,28 +2,29 @@ import { defined } from './defined';
 import type { ChangeResult } from './model';
 
 /**
- * What a failure means to the caller: `failed` something broke, `refused` a check said no and nothing
- * was changed, `usage` the request itself is wrong, `cancelled` the person stopped it.
- * The command line's exit codes follow from it.
+ * What a failure means to the caller, and the source of the exit code. `failed`: something broke. `refused`: a check
+ * failed and nothing was changed. `usage`: the request is invalid. `cancelled`: the user stopped it.
  */
 export type ErrorCategory = 'failed' | 'refused' | 'usage' | 'cancelled';
 
-/** An error as plain data: what crosses processes, goes into journals and to `--json`. */
+/** An error as plain data, for other processes, the activity log and `--json`. */
 export interface ErrorInfo {
   /** Stable, `area.reason`; documented in docs/reference/errors.md. */
   code: string;
   category: ErrorCategory;
-  /** What failed, where and why, in one or two sentences. Holds no secret. */
+  /** What failed, where and why, in one or two sentences. Contains no secrets. */
   message: string;
-  /** What the person can do now. */
+  /** What the user can do now. */
   next: string;
   /** For the log channel only: causes, stacks, raw replies (masked). */
   detail?: string;
-  /** What became of each change of a restore that did not come to its end. */
+  /** The result of each change of a restore that did not finish. */
   changes?: ChangeResult[];
 }
 
-/** The one error class of the project. Tell them apart by `code`, never by `instanceof` across processes. */
+/**
+ * The project's only error class. Distinguish errors by `code`, because `instanceof` does not work across processes.
+ */
 export class ClusterBackupError extends Error {
   readonly code: string;
   readonly category: ErrorCategory;
@@ -42,7 +43,7 @@ export class ClusterBackupError extends Error {
 
 interface ErrorKind {
   category: ErrorCategory;
-  /** The default next step; the place that throws may give a better one. */
+  /** The default next step. The code that throws may give a better one. */
   next: string;
 }
 
@@ -59,11 +60,11 @@ export type ErrorTable<K extends string> = Readonly<
 > & { readonly codes: readonly string[] };
 
 /**
- * Declares the errors of one area, so that each has a stable code and a next step. The comment before each says what
- * happened: `npm run docs` takes it into the reference.
+ * Declares the errors of one area, each with a stable code and a next step. `npm run docs` copies the comment above
+ * each error into the reference.
  *
- * @param area first part of the code, e.g. `consul`
- * @param kinds reason → category and default next step
+ * @param area the first part of the code, e.g. `consul`
+ * @param kinds the category and default next step of each reason
  */
 export function errorTable<K extends string>(
   area: string,
@@ -89,14 +90,14 @@ export function errorTable<K extends string>(
   return table as ErrorTable<K>;
 }
 
-/** What any system and any command may meet. */
+/** Errors that can occur with any cluster type and any command. */
 export const coreErrors = errorTable('core', {
-  /** A person or a signal stopped it. */
+  /** The user or a signal stopped the operation. */
   cancelled: {
     category: 'cancelled',
     next: 'Unfinished work was discarded. Start again when you are ready.',
   },
-  /** Something that nobody foresaw, most likely a mistake in this program. */
+  /** An unforeseen error, most likely a bug in this program. */
   unexpected: {
     category: 'failed',
     next: 'See the log for details. If it happens again, report it and attach the log.',
@@ -106,7 +107,7 @@ export const coreErrors = errorTable('core', {
     category: 'usage',
     next: 'Use 3 to 25 characters of A-Z a-z 0-9 _ . - that do not start with "..".',
   },
-  /** No vault holds a backup of that name, or it was deleted meanwhile. */
+  /** No vault contains a backup with that name, or it was deleted in the meantime. */
   unknownBackup: { category: 'usage', next: 'List the backups and choose one of them.' },
   /** The configuration file has no cluster of that name. */
   unknownCluster: {
@@ -122,7 +123,7 @@ export const coreErrors = errorTable('core', {
     category: 'refused',
     next: 'Turn encryption on for this cluster, then back up again.',
   },
-  /** Between plan and restore the backup's bytes changed, or the plan is for another cluster. Nothing was restored. */
+  /** The backup changed between the plan and the restore, or the plan is for another cluster. Nothing was restored. */
   planChanged: { category: 'refused', next: 'Check the new plan and confirm again.' },
   /** The backup, or the private key for it, is locked with a passphrase and none was given. */
   needsPassphrase: {
@@ -130,8 +131,8 @@ export const coreErrors = errorTable('core', {
     next: 'Enter the passphrase of this backup when asked, or set it in the configuration or with --passphrase-env.',
   },
   /**
-   * The backup is encrypted for OpenPGP keys, and none of the private keys given is one of them. The message names the
-   * key ids.
+   * The backup is encrypted for OpenPGP keys, and none of the given private keys matches. The message names the key
+   * IDs.
    */
   needsKey: {
     category: 'refused',
@@ -153,37 +154,36 @@ export const coreErrors = errorTable('core', {
     next: 'First resolve the blockers in the plan, or keep the backup.',
   },
   /**
-   * A scheduled backup was not begun: something stops it, or it would take something away that a person has to agree to
-   * first. Nothing was changed.
+   * A scheduled backup was not started: it has a blocker, or it would delete something and needs confirmation. Nothing
+   * was changed.
    */
   backupBlocked: {
     category: 'refused',
     next: 'Fix the problem in the message. The next run tries again.',
   },
   /**
-   * Backups would go by the policy, and a guard keeps them all for now, e.g. because the newest one was never verified.
-   * Nothing was deleted.
+   * The policy would delete backups, but a guard keeps them all for now, e.g. because the newest one was never
+   * verified. Nothing was deleted.
    */
   pruneStopped: {
     category: 'refused',
     next: 'Follow the advice in the prune plan, e.g. verify the newest backup.',
   },
   /**
-   * How long backups are kept can't be set so: a schedule or a limit makes no sense, nothing would change, or the
-   * platform does not let it be changed. Nothing was sent.
+   * The retention can't be set: a schedule or a limit is invalid, nothing would change, or the platform does not allow
+   * changes. Nothing was sent.
    */
   badRetention: { category: 'refused', next: 'Correct the value in the message, then try again.' },
   /**
-   * A restore object by object did not get to its end; the message says what was done, what failed and what was not
-   * reached.
+   * A restore of single objects did not finish. The message says what was done, what failed and what was not started.
    */
   restoreIncomplete: {
     category: 'failed',
     next: 'Fix the problem in the message, then restore again. Only the missing parts are restored.',
   },
   /**
-   * The cluster took the restore, and does not hold what the backup holds. What applications have written since is told
-   * apart, and is no such difference.
+   * The cluster accepted the restore, but its contents differ from the backup. Data that applications have written
+   * since then does not count as a difference.
    */
   checkAfterRestore: {
     category: 'failed',
@@ -191,12 +191,12 @@ export const coreErrors = errorTable('core', {
   },
 });
 
-/** True for our own errors, also for one that was loaded twice through bundles. */
+/** True for our own errors, even if the class was loaded twice by different bundles. */
 export function isClusterBackupError(error: unknown): error is ClusterBackupError {
   return error instanceof Error && error.name === 'ClusterBackupError' && 'code' in error;
 }
 
-/** True when the person cancelled, however the platform words it. */
+/** True if the user cancelled, whatever the platform calls that error. */
 export function isCancellation(error: unknown): boolean {
   if (isClusterBackupError(error)) return error.category === 'cancelled';
   return error instanceof Error && (error.name === 'AbortError' || error.name === 'Canceled');
@@ -221,7 +221,7 @@ export function unlessCancelled<T>(fallback: (message: string) => T): (error: un
   };
 }
 
-/** The same failure, with the same code, and another message or next step. */
+/** Returns the same error and code with another message or next step. */
 export function reworded(
   cause: unknown,
   change: (info: ErrorInfo) => { message?: string; next?: string },
@@ -230,7 +230,7 @@ export function reworded(
   return new ClusterBackupError({ ...info, ...change(info) }, { cause });
 }
 
-/** Any thrown value as plain data. Unknown errors become `core.unexpected`, with the story in `detail`. */
+/** Converts any thrown value to plain data. Unknown errors become `core.unexpected`, with their stacks in `detail`. */
 export function toErrorInfo(error: unknown): ErrorInfo {
   if (isCancellation(error) && !isClusterBackupError(error)) {
     return toErrorInfo(coreErrors.cancelled({ message: 'Cancelled.' }));
@@ -245,7 +245,7 @@ export function toErrorInfo(error: unknown): ErrorInfo {
   };
 }
 
-/** The way back from `toErrorInfo`, in the other process. */
+/** Reverses `toErrorInfo`, in the receiving process. */
 export function fromErrorInfo(info: ErrorInfo): ClusterBackupError {
   const cause = info.detail === undefined ? undefined : { cause: info.detail };
   return new ClusterBackupError(info, cause);

@@ -11,7 +11,7 @@ export function succeeds(work: Promise<unknown>): Promise<boolean> {
   );
 }
 
-/** What a parser returns; undefined if it throws. */
+/** Returns the parser's result, or undefined if it throws. */
 export function unlessInvalid<T>(parse: () => T): T | undefined {
   try {
     return parse();

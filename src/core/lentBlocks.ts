@@ -1,17 +1,17 @@
-/** Bytes that are read at once, of a file or from an engine. */
+/** The size of one read from a file or an engine. */
 export const BLOCK = 1 << 18;
-/** As many as a backup of a volume has under way. */
+/** As many as the backup of a volume uses at once. */
 const MOST = 12;
 
-/** Blocks that nobody reads any more. */
+/** Buffers that are free for reuse. */
 const spare: Buffer[] = [];
-/** Those that somebody has, and how many of their bytes. */
+/** Buffers in use, with the number of bytes that are not released yet. */
 const lent = new WeakMap<ArrayBufferLike, number>();
 
 /**
- * Memory for the next piece: fresh pages for each cost as much as half of a check.
+ * Gets a buffer from the pool. Allocating a new one each time takes half as long as verifying its bytes.
  *
- * @param bytes that will come back of it
+ * @param bytes how many bytes have to be released before the buffer is reused
  */
 export function takeBlock(bytes = BLOCK): Buffer {
   const block = spare.pop() ?? Buffer.allocUnsafeSlow(BLOCK);
@@ -20,8 +20,8 @@ export function takeBlock(bytes = BLOCK): Buffer {
 }
 
 /**
- * Called by who has read a piece and kept nothing of it, once for each byte: a block is used again when all of it has
- * come back. Any other bytes may be given too.
+ * Returns bytes to the pool. Call it once for each byte, when nothing refers to it any more. The buffer is reused when
+ * all its bytes are back. Bytes of other buffers are ignored.
  */
 export function giveBack({ buffer, length }: Uint8Array): void {
   const bytes = lent.get(buffer);

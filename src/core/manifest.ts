@@ -3,23 +3,23 @@ import { maskSharePasswords } from './redact';
 
 const isoTime = z.iso.datetime({ offset: true });
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
-/** Words of a cluster: earlier versions stored the passwords of shares in them. */
+/** Text from a cluster. It is masked on reading, because earlier versions stored the passwords of shares in it. */
 const remark = z.string().overwrite(maskSharePasswords);
 
-/** What a check found, and when. */
+/** The result and the time of a verification. */
 export const verificationSchema = z.object({
   at: isoTime,
-  /** Version of this project that checked. */
+  /** The version of this program that verified the backup. */
   by: z.string(),
   result: z.enum(['ok', 'damaged']),
-  /** `stored`: it could not be opened, so that only sum and size of the stored bytes were compared. */
+  /** `stored`: the backup could not be decrypted, so only the checksum and size of the stored file were compared. */
   of: z.enum(['stored']).optional(),
   /** For `damaged`: the error's code and message. */
   code: z.string().optional(),
   message: remark.optional(),
 });
 
-/** What came of a restore into a system that was started for it, and how long it took. */
+/** The result and the duration of a restore rehearsal. */
 export const rehearsalSchema = verificationSchema.omit({ of: true }).extend({
   seconds: z.number().nonnegative().optional(),
   /** How many objects were restored and compared, by kind. */
@@ -34,18 +34,18 @@ export const manifestSchema = z.object({
   system: z.object({ kind: z.string(), version: z.string().optional() }),
   /** Id of the snapshot format, e.g. `consul`. */
   format: z.string(),
-  /** Name of the file beside this manifest; never a path. */
+  /** The name of the backup's file next to this manifest; never a path. */
   file: z.string().regex(/^[^/\\]+$/),
   mode: z.string().optional(),
   label: z.string().optional(),
-  /** Where it was taken: what a later restore compares, in the system's own words. No secret. */
+  /** Where the backup was made, in the system's own terms, for a later restore to compare. Contains no secrets. */
   source: z.record(z.string(), z.string()).optional(),
-  /** What of the cluster was taken, where that was chosen. */
+  /** The parts and objects that were chosen, if any. */
   scope: z
     .object({
       parts: z.array(z.string()).optional(),
       only: z.array(z.object({ kind: z.string(), name: z.string() })).optional(),
-      /** The parts chosen are all the usual ones, or more. */
+      /** The chosen parts include all default parts. */
       whole: z.boolean().optional(),
     })
     .optional(),
@@ -53,7 +53,7 @@ export const manifestSchema = z.object({
     kind: z.enum(['manual', 'schedule', 'safety', 'adopted']),
     schedule: z.string().optional(),
   }),
-  /** When the backup started; for an adopted file, the time the snapshot itself states. */
+  /** When the backup started. For an imported file, the time stated in the snapshot. */
   created: isoTime,
   finished: isoTime,
   /** Bytes on disk. */
@@ -61,7 +61,7 @@ export const manifestSchema = z.object({
   sha256: z.object({
     /** Of the bytes on disk. */
     stored: sha256,
-    /** Of the plain content; unknown for an adopted file that could not be decrypted. */
+    /** Of the plain content. Unknown for an imported file that could not be decrypted. */
     content: sha256.optional(),
   }),
   encryption: z.object({
@@ -84,22 +84,22 @@ export const manifestSchema = z.object({
     .optional(),
   /** How many of each record type, by the format's own names. */
   counts: z.record(z.string(), z.number()).optional(),
-  /** Warnings that belong to this backup for good, e.g. how stale the answer was. */
+  /** Permanent warnings about this backup, e.g. how stale the response was. */
   notes: z.array(remark).optional(),
   /**
-   * What was asked for and could have been read, and is not in it: `volume/node1/data`. Such a backup is incomplete;
-   * `notes` say why each is missing, for versions that don't know this field as well.
+   * Objects that were requested and should have been readable, but are missing: `volume/node1/data`. They make the
+   * backup incomplete. `notes` has the reasons, also for versions that don't know this field.
    */
   incomplete: z.array(z.string()).min(1).optional(),
   /**
-   * Of a consistent backup: what was read while something may have written to it, e.g. `volume/node1/data`. The backup is
-   * complete; `notes` say why.
+   * For a consistent backup: objects that were read while something may have written to them, e.g. `volume/node1/data`.
+   * The backup is still complete. `notes` has the reasons.
    */
   readLive: z.array(z.string()).min(1).optional(),
   verification: verificationSchema.optional(),
-  /** What the last rehearsal of its restore found. */
+  /** The result of the last restore rehearsal. */
   drill: rehearsalSchema.optional(),
-  /** Where copies of it lie: the address, when it was copied there, when that copy was last read back. */
+  /** The copies: the address of each, when it was made, and when it was last verified. */
   copies: z
     .array(
       z.object({
@@ -108,16 +108,16 @@ export const manifestSchema = z.object({
         checked: isoTime.optional(),
         /** How the copy was verified when it was made, as in `CopyCheck`. Later versions may have other ways. */
         verified: z.enum(['checksum', 'readBack']).optional().catch(undefined),
-        /** Since when the copy can't be read, and why: it exists, and nobody knows whether it is intact. */
+        /** Since when and why the copy can't be read. It exists, but may or may not be intact. */
         unreadable: z.object({ at: isoTime, code: z.string(), message: z.string() }).optional(),
       }),
     )
     .optional(),
-  /** Of a copy: the id of the vault that it was made from. */
+  /** In a copy's manifest: the ID of the source vault. */
   vault: z.string().optional(),
-  /** Held for ever, whatever retention says. */
+  /** A pinned backup is never pruned. */
   pin: z.boolean().optional(),
-  /** When it was last restored from. */
+  /** When the backup was last restored. */
   restored: isoTime.optional(),
 });
 

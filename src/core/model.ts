@@ -4,26 +4,29 @@ import type { Manifest } from './manifest';
 /** 3 to 25 characters of `A-Za-z0-9_.-`, not starting with `..`. */
 export const LABEL_PATTERN = /^(?!\.\.)[A-Za-z0-9_.-]{3,25}$/;
 
-/** Cluster names become folder names in a vault, so they are kept to what every file system takes. */
+/** Cluster names become folder names in a vault, so they must be valid on every file system. */
 export const CLUSTER_NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/;
 
 export type { Manifest, Rehearsal, Verification } from './manifest';
 
-/** A backup as a vault holds it. */
+/** A backup in a vault. */
 export interface Backup {
   manifest: Manifest;
-  /** Where the bytes lie, absolute. */
+  /** The absolute path of the backup's file. */
   path: string;
-  /** `missing` when the manifest is there and its file is not. */
+  /** `missing` if the manifest exists without its file. */
   state: 'present' | 'missing';
 }
 
-/** What an incomplete backup lacks, in a sentence; long lists are cut. */
+/** Returns a sentence that lists what an incomplete backup lacks. Long lists are shortened. */
 export function lacksText(incomplete: readonly string[]): string {
   return `Missing: ${someText(incomplete)}.`;
 }
 
-/** What a consistent backup has read while something may have written to it, in a sentence; long lists are cut. */
+/**
+ * Returns a sentence that lists what a consistent backup read while it may have been written to. Long lists are
+ * shortened.
+ */
 export function readLiveText(ids: readonly string[]): string {
   return `Read while containers were running, so files may not match each other: ${someText(ids)}.`;
 }
@@ -37,9 +40,9 @@ export interface ServerStatus {
   healthy: boolean;
 }
 
-/** What a cluster says of itself now. */
+/** The current status, as the cluster reports it. */
 export interface ClusterStatus {
-  /** What the platform calls it, where that is another name than ours: a project's title. */
+  /** The platform's name for the cluster, if it differs from ours: a project's title. */
   title?: string;
   version?: string;
   datacenter?: string;
@@ -50,81 +53,83 @@ export interface ClusterStatus {
   /** One sentence when the health is not `healthy`. */
   reason?: string;
   servers: ServerStatus[];
-  /** Voters needed, and voters there are and are alive. */
+  /** The number of voters that are needed, alive and configured. */
   quorum?: { needed: number; alive: number; total: number };
-  /** Things to show in the tree, e.g. that TLS is not verified. */
+  /** Shown in the tree, e.g. that TLS is not verified. */
   warnings: string[];
 }
 
-/** What a cluster holds now, in the words of its own format's record types. */
+/** The cluster's current object counts, by the record types of its format. */
 export interface Inventory {
   index?: number;
   /** E.g. `KVS`, `Service`, `Node`; absent kinds could not be counted. */
   counts: Record<string, number>;
 }
 
-/** Names objects of a cluster: kind `stack`, `service`, `volume` … and a name. A volume's may be `node/name`. */
+/**
+ * Selects objects of a cluster by kind (`stack`, `service`, `volume` …) and name. A volume's name may be `node/name`.
+ */
 export interface ItemSelector {
   kind: string;
   name: string;
 }
 
-/** What of a cluster a backup takes. */
+/** The parts and objects of a cluster to back up. */
 export interface BackupScope {
-  /** Ids of parts; those that are on by default when left out. */
+  /** IDs of parts. Default: the parts with `byDefault`. */
   parts?: string[] | undefined;
-  /** Only these objects and what they need; all when left out. */
+  /** Only these objects and their dependencies. Default: all. */
   only?: ItemSelector[] | undefined;
 }
 
-/** What is chosen for a backup. It keeps this form from the question to the adapter and the manifest. */
+/** The choices for a backup. They keep this form from the question to the adapter and the manifest. */
 export interface BackupChoices {
   /** Default: the first mode of the cluster type. */
   mode?: string | undefined;
   label?: string | undefined;
-  /** Default: the usual parts, complete. */
+  /** Default: all default parts. */
   scope?: BackupScope | undefined;
   /** The server or environment, where that can be chosen (`Capabilities.takenOn`). Default: the adapter picks. */
   on?: string | undefined;
-  /** To the questions of the backup's plan (`PlanLine.questions`). */
+  /** Answers to the questions of the backup's plan (`PlanLine.questions`). */
   answers?: Readonly<Record<string, string>> | undefined;
 }
 
-/** What to do with an object that is there already and differs. */
+/** What to do with an object that already exists and differs. */
 export type ConflictPolicy = 'skip' | 'replace' | 'rename';
 
-/** What the person chose for a restore object by object. */
+/** The user's choices for a restore of single objects. */
 export interface RestoreChoices {
-  /** Only these objects; kind `stack` takes all of a stack. All when left out. */
+  /** Only these objects; the kind `stack` selects a whole stack. Default: all. */
   only?: ItemSelector[] | undefined;
-  /** Ids of changes left out. */
+  /** IDs of changes to skip. */
   except?: string[] | undefined;
   /** Default: `skip`. */
   conflict?: ConflictPolicy | undefined;
-  /** A policy of its own for one change, by id. */
+  /** Overrides `conflict` for single changes, by ID. */
   conflicts?: Readonly<Record<string, ConflictPolicy>> | undefined;
   /** New names, by id of the change. */
   rename?: Readonly<Record<string, string>> | undefined;
-  /** Codes of hindrances that the person accepts, e.g. `imageMissing`. */
+  /** Codes of blockers that the user accepts, e.g. `imageMissing`. */
   accept?: string[] | undefined;
   /** Further answers a system asks for, e.g. `initSwarm: "10.0.0.1"`. */
   answers?: Readonly<Record<string, string>> | undefined;
 }
 
-/** `unknown`: the platform said a word that we don't know; it is shown as it is. */
+/** `unknown`: the platform reported a state that we don't know. It is shown unchanged. */
 export type HostedState = 'inProgress' | 'ready' | 'failed' | 'restoring' | 'deleting' | 'unknown';
 
-/** A part of a hosted backup with a state of its own: a component of the platform. */
+/** A component of a hosted backup that has its own state. */
 export interface HostedPart {
   name: string;
   state: HostedState;
-  /** The platform's own word for it. */
+  /** The platform's name for the state. */
   stateText: string;
-  /** Why it failed, as the platform says. */
+  /** The platform's error message. */
   error?: string;
 }
 
-/** A restore of a hosted backup, where the platform tells of it beside the backup. */
+/** A restore of a hosted backup, if the platform reports it with the backup. */
 export interface HostedRestore {
   state: HostedState;
   stateText: string;
@@ -134,35 +139,35 @@ export interface HostedRestore {
   error?: string;
 }
 
-/** Names a hosted backup; with its group it need not be searched for. */
+/** Identifies a hosted backup. With the group, no search is needed. */
 export interface HostedRef {
   id: string;
   /** As in `HostedBackup`. */
   group?: string | undefined;
 }
 
-/** A backup that lies on the platform. */
+/** A backup that is stored on the platform. */
 export interface HostedBackup {
   /** Unique in its cluster. */
   id: string;
-  /** What the platform calls it: its label, its file. */
+  /** The platform's name for the backup: its label or its file. */
   name: string;
-  /** What of the cluster it is a backup of, where it has several: an environment. A heading in the tree. */
+  /** The part of the cluster that was backed up, if it has several: an environment. A heading in the tree. */
   group?: string;
   state: HostedState;
-  /** The platform's own word for it. */
+  /** The platform's name for the state. */
   stateText: string;
-  /** Its components, where each has a state of its own. */
+  /** The components, if each has its own state. */
   parts?: HostedPart[];
-  /** Restores of it that the platform knows of, newest first. */
+  /** The restores that the platform reports, newest first. */
   restores?: HostedRestore[];
   /** Made by the platform's own schedule, not by a person. */
   automated?: boolean;
-  /** How it was made, by the id of one of its system's modes. */
+  /** The ID of the backup mode. */
   mode?: string;
-  /** ISO 8601; until when the platform keeps it. Absent: it does not say, or keeps it without an end. */
+  /** When the platform deletes the backup, in ISO 8601. Absent if unknown or never. */
   expires?: string;
-  /** Whether it can be restored now; else why not. Left out where the system can't restore it. */
+  /** True if the backup can be restored now, or else the reason. Absent if the system does not support restores. */
   restore?: true | string;
   /** ISO 8601. */
   created?: string;
@@ -170,13 +175,13 @@ export interface HostedBackup {
   finished?: string;
   bytes?: number;
   encrypted?: boolean;
-  /** Where it lies: "manager1:/var/backups". */
+  /** The storage location: "manager1:/var/backups". */
   where?: string;
-  /** Why it failed, as the platform says. */
+  /** The platform's error message. */
   error?: string;
-  /** Whether it can be copied into the vault now; else why not. */
+  /** True if the backup can be downloaded to the vault now, or else the reason. */
   fetch?: true | string;
-  /** Everything else the platform says of it. */
+  /** All other details that the platform reports. */
   facts: [name: string, value: string][];
 }
 
@@ -188,7 +193,7 @@ export type MadeBackup =
 export interface HostedListing {
   /** Newest first. */
   backups: HostedBackup[];
-  /** Why some may be missing: an environment that could not be asked. */
+  /** Why backups may be missing from the list, e.g. an environment that could not be queried. */
   warnings: string[];
 }
 
@@ -198,11 +203,11 @@ export interface ContentsItem {
   id: string;
   kind: string;
   name: string;
-  /** A few words beside the name: "3 of 3 running", "1.2 GB on node1". */
+  /** A few words next to the name: "3 of 3 running", "1.2 GB on node1". */
   description?: string;
-  /** `idle`: not running, and meant to be so. */
+  /** `idle`: intentionally not running. */
   state: 'good' | 'warning' | 'bad' | 'idle' | 'unknown';
-  /** It is known of and can't be reached: there is nothing to be done with it. */
+  /** The object exists but is unreachable, so it has no actions. */
   outOfReach?: boolean;
   /** For the tooltip. */
   facts: [name: string, value: string][];
@@ -214,11 +219,11 @@ export interface ContentsGroup {
   id: string;
   title: string;
   items: ContentsItem[];
-  /** Why it may not be all: e.g. a node whose volumes no given engine reaches. */
+  /** Why the list may be incomplete, e.g. no configured engine reaches a node's volumes. */
   warning?: string;
 }
 
-/** Reads `kind:name`, or a path of a backup's contents, `kind/name`; one that ends with `/` is a folder. */
+/** Parses `kind:name`, or a path in a backup, `kind/name`. A path that ends with `/` is a folder. */
 export function parseSelector(text: string): ItemSelector | undefined {
   const match = /^([a-z]+)[:/](.+)$/.exec(text);
   return match?.[1] === undefined || match[2] === undefined
@@ -227,9 +232,9 @@ export function parseSelector(text: string): ItemSelector | undefined {
 }
 
 /**
- * Labels are checked in one place, as one types and before anything runs.
+ * Returns why a label is invalid. It is used both while the user types and before a backup starts.
  *
- * @param system that the backup is of: its own rule may be the stricter one
+ * @param system the cluster type, which may have a stricter rule
  */
 export function labelProblem(
   label: string,
@@ -245,17 +250,17 @@ function generalProblem(label: string): string | undefined {
   return 'A label has only letters, digits, "_", "." and "-".';
 }
 
-/** What became of a chosen change. */
+/** The result of a chosen change. */
 export interface ChangeResult {
   id: string;
-  /** `left`: it was there already and the same. `notReached`: something before it failed. */
+  /** `left`: the object already existed and was identical. `notReached`: an earlier change failed. */
   result: 'done' | 'left' | 'failed' | 'notReached';
   /** What was done, or why not. */
   message?: string;
 }
 
-/** How many things of a kind were added, removed and changed. */
+/** How many objects of one kind were added, removed and changed. */
 export type Differences = Record<'added' | 'removed' | 'changed', number>;
 
-/** The same by name of the kind; kinds without any are left out. */
+/** Differences by kind. Kinds without differences are absent. */
 export type DifferenceCounts = Readonly<Record<string, Differences>>;

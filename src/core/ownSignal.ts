@@ -1,9 +1,6 @@
 /**
- * Gives a piece of work a signal of its own that follows another one, and lets go of that once the work has ended.
- * `AbortSignal.any` leaves something behind in each signal that it is made of, so whoever lives long, such as an agent,
- * hands out no signal that lives as long.
- *
- * @throws what the work throws
+ * Runs work with its own signal, which follows an outer signal until the work ends. `AbortSignal.any` leaks a little
+ * memory in each source signal, so a long-running process such as the agent must not pass on its long-lived signal.
  */
 export async function withOwnSignal<T>(
   outer: AbortSignal,

@@ -1,9 +1,9 @@
 import { posix, win32 } from 'node:path';
 
 /**
- * What all spellings of one path have in common, as the system reads them. Windows takes letters in either case, slashes
- * both ways, `\\?\` before long paths, and drops dots and blanks at the end of a name (Microsoft, "Naming Files, Paths, and
- * Namespaces"). A Mac takes either case, and accents composed or not (Apple, "APFS Guide: FAQ").
+ * Returns a key that is equal for all spellings of a path. Windows ignores letter case, the direction of slashes,
+ * `\\?\` before long paths, and dots and spaces at the end of a name (Microsoft, "Naming Files, Paths, and
+ * Namespaces"). macOS ignores letter case and Unicode normalization (Apple, "APFS Guide: FAQ").
  */
 export function pathKey(path: string, system: NodeJS.Platform = process.platform): string {
   if (system === 'win32') {
@@ -19,7 +19,7 @@ export function samePath(one: string, other: string, system?: NodeJS.Platform): 
   return one === other || pathKey(one, system) === pathKey(other, system);
 }
 
-/** Whether a path lies in a folder, at any depth. */
+/** Whether a path is inside a folder, at any depth. */
 export function isInside(
   folder: string,
   path: string,
@@ -31,8 +31,8 @@ export function isInside(
 }
 
 /**
- * The cluster whose folder in a vault is called so: where letter case does not count, the folder keeps the name that it
- * was made with when the cluster is called `PROD` instead of `Prod`.
+ * Returns the cluster that a vault folder belongs to. If the file system ignores letter case, the folder keeps its name
+ * when the cluster is renamed from `Prod` to `PROD`.
  */
 export function clusterOfFolder<T extends { name: string }>(
   clusters: readonly T[],
@@ -47,7 +47,7 @@ export function clusterOfFolder<T extends { name: string }>(
 
 const spellings = new Map<string, string>();
 
-/** The path as this process met it first, so that a folder named in two ways is one vault. */
+/** Returns the first spelling of the path that this process saw, so that two spellings of a folder give one vault. */
 export function oneSpelling(path: string, system?: NodeJS.Platform): string {
   const key = pathKey(path, system);
   const first = spellings.get(key);

@@ -10,31 +10,31 @@ import type {
 import type { ProgressUpdate } from './ports/run';
 import type { SnapshotReport } from './ports/snapshot';
 
-/** How much a line of a plan matters: `blocker` stops the restore, `warning` must be read, `info` is told. */
+/** A `blocker` stops the restore, a `warning` must be read, and `info` is only shown. */
 export type PlanSeverity = 'info' | 'warning' | 'blocker';
 
-/** One thing that will happen, or that one has to know before. */
+/** Something that will happen, or that the user should know beforehand. */
 export interface PlanLine {
   severity: PlanSeverity;
   /** Stable, e.g. `consul.version`, for scripts. */
   code: string;
   title: string;
   detail?: string;
-  /** What the person may answer to it, e.g. that a swarm is to be created. */
+  /** Questions that the user may answer, e.g. whether to create a swarm. */
   questions?: PlanQuestion[];
   /**
-   * A secret that is asked for. The answer goes to the payloads under this id, never into the plan; with it the plan
-   * is made anew.
+   * A secret that is needed. The answer goes into `payloads` under this ID, never into the plan, and the plan is then
+   * made again.
    */
   asks?: { id: string; title: string; given: boolean; optional?: boolean };
   /**
-   * The person may go on in spite of it (`RestoreChoices.accept` with the code). A blocker becomes a warning by that;
-   * both say so.
+   * The user may accept this line (`RestoreChoices.accept` with the code). A blocker then becomes a warning, which
+   * keeps this flag.
    */
   acceptable?: boolean;
-  /** Something that is there now is taken away by it: the last question before the restore names it. */
+  /** Existing data is deleted. The last confirmation before the restore lists this line. */
   destructive?: boolean;
-  /** What is left for another restore of the same backup. `action`: words of the button that plans it. */
+  /** The objects that need a second restore of the same backup. `action` is the title of the button that plans it. */
   afterwards?: { action: string; only: ItemSelector[] };
 }
 
@@ -46,17 +46,17 @@ export interface PlanQuestion {
   /** Key in `RestoreChoices.answers`: `initSwarm`, `node:old-name`. */
   answer: string;
   title: string;
-  /** Proposed; taken only when the person says so. */
+  /** A suggestion, which is used only if the user confirms it. */
   value?: string;
-  /** The only answers there are; free text when left out. */
+  /** The possible answers. Any text is allowed if absent. */
   options?: { value: string; label: string; detail?: string }[];
-  /** Several of them may hold: the answer joins them with commas. */
+  /** Several options may be chosen. The answer joins them with commas. */
   many?: boolean;
-  /** Words of the button that gives the answer: "Create a swarm on this engine". */
+  /** The title of the button that submits the answer: "Create a swarm on this engine". */
   action?: string;
 }
 
-/** A row of "replaced": what the cluster holds now against what the backup brings. */
+/** A row of "replaced": a count in the cluster now, and after the restore. */
 export interface RestoreComparison {
   name: string;
   now: number | undefined;
@@ -64,53 +64,55 @@ export interface RestoreComparison {
 }
 
 /**
- * What happens to one object. `leave`: it is there and the same. `conflict`: it is there, differs, and is not touched
- * unless the person says how. `cannot`: something is missing.
+ * What happens to one object. `leave`: it exists and is identical. `conflict`: it exists and differs, and is not
+ * changed until the user decides. `cannot`: something is missing.
  */
 export type ChangeAction = 'create' | 'update' | 'leave' | 'conflict' | 'cannot';
 
-/** One object of a backup in a restore object by object. */
+/** The change to one object in a restore of single objects. */
 export interface PlannedChange {
   /** Stable: `service/web_api`, `volume/node1/data`. */
   id: string;
   kind: string;
-  /** In the backup. */
+  /** The name in the backup. */
   name: string;
-  /** Name it gets, where it is another. */
+  /** The new name, if it is renamed. */
   target?: string;
   /** E.g. its stack. */
   group?: string;
   action: ChangeAction;
-  /** Chosen by the person; the others are not touched. */
+  /** Only changes that the user has chosen are carried out. */
   chosen: boolean;
   /** Why, or what will happen, in a sentence: "The image nginx:1 is not on this engine". */
   reason?: string;
   /** Stable reason of a `conflict` or `cannot`: `imageMissing`, `payloadMissing`, `inUse`. */
   code?: string;
-  /** True where the person may go on all the same (`RestoreChoices.accept` with the code). */
+  /** The user may accept the problem (`RestoreChoices.accept` with the code). */
   acceptable?: boolean;
-  /** Where it differs from what is there. */
+  /** How the object differs from the existing one. */
   differences?: string[];
-  /** A value that only a person or an encrypted backup has, e.g. that of a secret. `stored`: the backup has it. */
+  /**
+   * A value that only the user or an encrypted backup can provide, e.g. that of a secret. `stored`: the backup has it.
+   */
   asks?: { title: string; given: boolean; stored?: boolean };
-  /** It may get another name (`RestoreChoices.rename`), also where nothing is in its way. */
+  /** The object may be renamed (`RestoreChoices.rename`), even without a conflict. */
   renamable?: boolean;
-  /** Bytes to be written, where it has content. */
+  /** The bytes to be written, if the object has content. */
   bytes?: number;
   /** Id of the object in the backup that has its content: the first name of a hard-linked file, which is not restored. */
   contentOf?: string;
   /** Id of the existing file that it becomes another name of: the first name of a hard-linked file, which is not restored. */
   linkTo?: string;
-  /** Something that is there now is lost by it. */
+  /** Existing data is lost. */
   destructive?: boolean;
-  /** Names of services that are stopped for it, and started again. */
+  /** The services that are stopped for this change, and then started again. */
   stops?: string[];
 }
 
-/** What an adapter found by reading much, by its own keys, and when: milliseconds since 1970. */
+/** Results of an adapter's expensive reads, by its own keys, each with its time in milliseconds since 1970. */
 export type Looks = Readonly<Record<string, { found: string; at: number }>>;
 
-/** What every plan of a restore says, wherever the backup lies. Plain data: it crosses processes and goes to `--json`. */
+/** The fields of every restore plan. Plain data: it is sent between processes and printed by `--json`. */
 interface PlannedRestore {
   cluster: string;
   system: string;
@@ -121,9 +123,9 @@ interface PlannedRestore {
   possible: boolean;
   /** Whether a safety backup will be made first. */
   safetyBackup: boolean;
-  /** Why there can be none. */
+  /** Why no safety backup can be made. */
   noSafetyBackup?: string;
-  /** Of source and target as planned: the restore refuses to run when either has changed its identity since. */
+  /** Identifies the source and the target. The restore is refused if either has changed. */
   fingerprint: string;
 }
 
@@ -139,40 +141,37 @@ export interface RestorePlan extends PlannedRestore {
   current: Inventory;
   comparison: RestoreComparison[];
   /**
-   * What is other in the backup than in the cluster now, thing by thing: `added` comes back by the restore, `removed` is
-   * taken away. Left out where that could not be told.
+   * The differences between the cluster and the backup: the restore brings back `added` objects and deletes `removed`
+   * ones. Absent if they could not be compared.
    */
   differences?: DifferenceCounts;
-  /**
-   * ISO time of the cluster's newest backup, which stands for the cluster in `differences`: left out where the cluster
-   * itself was looked into.
-   */
+  /** The ISO time of the newest backup, if `differences` uses it instead of the live cluster. */
   comparedWith?: string;
-  /** Object by object, where the system is restored so; then `comparison` is empty. */
+  /** Set for a restore of single objects. `comparison` is then empty. */
   changes?: PlannedChange[];
   /** What was chosen when the changes were planned. */
   choices?: RestoreChoices;
-  /** What was read of the cluster for this plan, for one with other choices soon after. */
+  /** Cached reads of the cluster, for planning again soon with other choices. */
   looks?: Looks;
-  /** What the safety backup takes; everything when left out. */
+  /** The scope of the safety backup. Default: everything. */
   safetyScope?: BackupScope;
-  /** Set where the tokens that come back may replace the one in use. */
+  /** Set if the restored tokens may replace the one in use. */
   asksForSecret?: { field: string; reason: string };
 }
 
 /** What a restore of a backup on the platform would do. A safety backup is made there, too. */
 export interface HostedRestorePlan extends PlannedRestore {
   backup: HostedBackup;
-  /** A new environment, where the restore is rehearsed beside all that is there. */
+  /** The new environment, if this restore is a rehearsal. */
   rehearsedIn?: string;
-  /** Answers and accepted codes that it was made with. */
+  /** The answers and accepted codes that the plan was made with. */
   choices: Pick<RestoreChoices, 'accept' | 'answers'>;
-  /** It is restored as a whole, and without other secrets. */
+  /** A hosted backup is restored as a whole, and needs no other secrets. */
   changes?: undefined;
   asksForSecret?: undefined;
 }
 
-/** What has to be known before a backup is deleted, one of a vault or one that the platform keeps. */
+/** The plan for deleting a backup in a vault or on the platform. */
 export interface RemovePlan<B extends Backup | HostedBackup = Backup | HostedBackup> {
   backup: B;
   items: PlanLine[];
@@ -180,7 +179,7 @@ export interface RemovePlan<B extends Backup | HostedBackup = Backup | HostedBac
 
 export type AnyPlan = RestorePlan | HostedRestorePlan;
 
-/** Whether the backup lies on the platform and is restored there. */
+/** Whether the plan restores a backup on the platform. */
 export function isHosted(plan: AnyPlan): plan is HostedRestorePlan {
   return 'backup' in plan;
 }

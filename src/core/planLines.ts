@@ -17,7 +17,7 @@ export const warning = lineOf('warning');
 /** A line of a plan that is good to know. */
 export const info = lineOf('info');
 
-/** The lines whose condition holds: `applying(isBusy && blocker(…), info(…))`. */
+/** Returns the lines whose condition is true: `applicableLines(isBusy && blocker(…), info(…))`. */
 export function applying(...lines: (PlanLine | false | undefined)[]): PlanLine[] {
   return lines.filter((line) => line !== false && line !== undefined);
 }

@@ -1,4 +1,4 @@
-/** What the core asks of adapters, snapshot formats, encryption and vaults; and what it gives them. */
+/** The interfaces between the core and its adapters, snapshot formats, encryption and vaults. */
 export * from './ports/run';
 export * from './ports/system';
 export * from './ports/backup';

@@ -4,42 +4,42 @@ export interface RecoveryQuestion {
   title: string;
   value?: string;
   options?: { value: string; label: string; detail?: string }[];
-  /** Typed unseen, never kept, never logged. */
+  /** Hidden while typing, and never stored or logged. */
   secret?: boolean;
   /** An empty answer leaves the field out. */
   optional?: boolean;
 }
 
-/** One step of the walk back from lost quorum. */
+/** One step of the recovery from a lost quorum. */
 export interface RecoveryStep {
   id: string;
   title: string;
   /** What it does and what it means, in a few sentences. */
   detail: string;
   /**
-   * `next`: to be taken now. `waiting`: something before it is not done. `done`: seen to hold, whoever did it.
-   * `optional`: may be taken, nothing waits for it. `blocked`: can't be taken; `reason` says why.
+   * `next`: run it now. `waiting`: an earlier step is not done. `done`: its result was observed, whoever ran it.
+   * `optional`: no step depends on it. `blocked`: it can't run, and `reason` says why.
    */
   state: 'done' | 'next' | 'waiting' | 'optional' | 'blocked';
   reason?: string;
-  /** Asked for before it is taken. */
+  /** Needs confirmation. */
   destructive: boolean;
-  /** What is lost or restarted, for the question. */
+  /** What is lost or restarted, for the confirmation. */
   consequence?: string;
-  /** The plain commands that do the same, for those who type them themselves. */
+  /** The equivalent shell commands. */
   commands: string[];
-  /** False where only the person can do it, e.g. start an engine. */
+  /** False if only the user can do it, e.g. start an engine. */
   automatic: boolean;
-  /** Set where another operation of ours does it: the caller offers that one. */
+  /** Set if another operation does this step. The caller offers that operation. */
   handover?: 'backup' | 'restore';
   questions?: RecoveryQuestion[];
-  /** What was seen: `["node1", "manager, unreachable"]`. No secret. */
+  /** Observations: `["node1", "manager, unreachable"]`. Contains no secrets. */
   facts?: [name: string, value: string][];
 }
 
-/** Where the walk stands: read anew from the cluster each time, so that it can be left and taken up again. */
+/** The state of the recovery. It is read from the cluster each time, so that the user can stop and continue later. */
 export interface Recovery {
-  /** One sentence: what is the matter. */
+  /** One sentence that describes the problem. */
   summary: string;
   state: 'healthy' | 'degraded' | 'lost';
   steps: RecoveryStep[];

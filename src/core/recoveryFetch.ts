@@ -6,7 +6,7 @@ import type { Backup } from './model';
 import { copyName } from './copyNames';
 import type { HandStep } from './ports';
 
-/** The decrypted backup in the commands. */
+/** The name of the decrypted backup in the commands. */
 export const PLAIN = 'backup.plain';
 
 /** Settings without secrets: of rclone's remotes by their names, and of buckets by the address of the copy. */
@@ -24,7 +24,7 @@ interface Known {
   newest: Backup | undefined;
   backups: readonly Backup[];
   remotes: Remotes;
-  /** Of the names of such backups: `.snap`. */
+  /** The file ending of the backups: `.snap`. */
   ending: string;
 }
 
@@ -73,13 +73,13 @@ function decryptSteps(encryption: EncryptionConfig, file: string): HandStep[] {
   ];
 }
 
-/** Where files are copied from, in words of a shell. */
+/** The shell commands for one location. */
 interface Source {
   setup: string[];
-  /** Prints the names of all files there. */
+  /** Lists the names of all files. */
   list: string;
   copy: (file: string) => string;
-  /** What has to be there before, for the title. */
+  /** The prerequisites, for the title. */
   needs: string;
 }
 
@@ -130,7 +130,10 @@ function source(
   };
 }
 
-/** A remote, after those that it leads to: an alias or an encrypted remote names another one. */
+/**
+ * Returns the commands that define a remote, after those for the remotes it refers to, as an alias or an encrypted
+ * remote does.
+ */
 function definitions(name: string, remotes: Remotes, above: readonly string[] = []): string[] {
   const settings = remotes.get(name);
   if (settings === undefined || above.includes(name)) return [];
@@ -151,10 +154,10 @@ function remoteDefinition(
   ];
 }
 
-/** Lists the complete backups that exist when it runs, and sets `name` to the newest one. */
+/** Returns commands that list the complete backups at the time they run, and set `name` to the newest. */
 function chosen({ list }: Source, { newest, backups, ending }: Known, isCopy: boolean): string[] {
   const own = new RegExp(`-[0-9a-z]{6}${ending.replaceAll('.', '\\.')}(\\.gpg)?$`);
-  // Files that were added by hand have any name.
+  // Imported files can have any name.
   if (newest !== undefined && !own.test(newest.manifest.file)) {
     const { manifest } = newest;
     return [`name=${shellWord(isCopy ? copyName(manifest) : manifest.file)}`];

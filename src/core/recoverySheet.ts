@@ -7,12 +7,11 @@ import type { HandRestore, HandStep, SystemDefinition } from './ports';
 import { fetchSteps, PLAIN, type Remotes } from './recoveryFetch';
 import { isWhole } from './retention/guards';
 
-/** What the sheet says of one cluster. */
+/** The data of one cluster on the recovery sheet. */
 export interface SheetCluster {
   name: string;
   /** "Consul". */
   system: string;
-  /** Where it is reached. */
   address: string;
   /** Absolute folder. */
   vault: string;
@@ -21,38 +20,38 @@ export interface SheetCluster {
   copies: readonly string[];
   /** The newest complete and intact backup. */
   newest?: Backup | undefined;
-  /** Why it is not known which backups there are, as a sentence. */
+  /** A sentence that says why the backups could not be listed. */
   unread?: string | undefined;
-  /** Gets a backup and restores it without us; empty where the platform keeps them. */
+  /** The steps that get and restore a backup without this program. Empty if the platform stores the backups. */
   steps: readonly HandStep[];
   /** The newest rehearsal, or why there is none. */
   rehearsal?: string;
-  /** What depends on the process that prints the sheet. */
+  /** The parts that depend on the process that prints the sheet. */
   printer?: {
-    /** Where it looks for addresses and remotes. */
+    /** The settings with which that process finds addresses and remotes. */
     environment: string;
-    /** The steps without what it has found there. */
+    /** The steps without those addresses and remotes. */
     steps: readonly HandStep[];
   };
-  /** Only where somebody asked for it. */
+  /** Set only on request. */
   passphrase?: string | undefined;
 }
 
-/** What is known of a cluster when its part of the sheet is written. */
+/** The input for a cluster's part of the sheet. */
 export interface SheetFacts extends Pick<HandRestore, 'env'> {
-  /** Newest first; or why they can't be listed, as a sentence. */
+  /** The backups, newest first, or a sentence that says why they can't be listed. */
   backups: readonly Backup[] | string;
-  /** Of the user's rclone. */
+  /** From the user's rclone configuration. */
   remotes: Remotes;
   passphrase?: string | undefined;
 }
 
-/** Whether a backup is there and, as far as is known, sound. */
+/** Whether a backup's file exists and is not known to be damaged. */
 export function isGood({ state, manifest }: Backup): boolean {
   return state === 'present' && manifest.verification?.result !== 'damaged';
 }
 
-/** Whether a backup brings back a whole cluster as it ran, as far as is known. */
+/** Whether a backup, as far as is known, can restore the whole cluster as it ran. */
 export function isComplete(backup: Backup): boolean {
   return (
     isGood(backup) && backup.manifest.origin.kind !== 'safety' && isWhole(policyBackup(backup))
@@ -125,8 +124,8 @@ function timeText(time: string): string {
 }
 
 /**
- * One page to print: where backups and copies lie, what opens them, and the commands that restore them without us. A text
- * that any editor shows, in Markdown: names and paths are code in it, so that they look the same in both.
+ * Returns one page to print: where backups and copies are, what opens them, and the commands that restore them without
+ * this program. It is Markdown, with names and paths as code, so that they look the same as plain text and rendered.
  *
  * @param missing names of clusters that could not be read from the configuration
  */
@@ -153,7 +152,7 @@ export function recoverySheet(
   return `${[...head, ...clusters.map(clusterText)].join('\n\n')}\n`;
 }
 
-/** What changes when the page has to be printed again: all but what each new backup changes. */
+/** Returns the text whose change makes a printed page outdated: everything except what each new backup changes. */
 export function sheetEssence({
   newest: _,
   unread: _unread,
@@ -174,7 +173,7 @@ function clusterText(cluster: SheetCluster): string {
   ];
   if (cluster.rehearsal !== undefined) facts.push(['Last rehearsal', cluster.rehearsal]);
   const lines = [`## ${name}`, facts.map(([title, text]) => `- ${title}: ${text}`).join('\n')];
-  // Exactly as it is, blanks included.
+  // Printed exactly, including spaces.
   if (passphrase !== undefined) lines.push(`Passphrase:\n\n${markdownBlock(passphrase)}`);
   if (steps.length === 0) {
     lines.push(

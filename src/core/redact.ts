@@ -1,7 +1,4 @@
-/**
- * Takes known secrets out of a text before it reaches a log, a journal or a message.
- * Also their URL-encoded and JSON-escaped forms.
- */
+/** Masks known secrets, also URL-encoded and JSON-escaped, before a text reaches a log or a message. */
 export function redact(text: string, secrets: Iterable<string>): string {
   let result = text;
   for (const secret of secrets) {
@@ -21,19 +18,19 @@ const MASK = '********';
  */
 const MOUNT_OPTION =
   /(?<![\w-])(pass(?:word|wd)?2?=)(?:,,|\\.?|"(?!\s*(?:[,}\]:]|$))|[^,"\\\n])+/gim;
-/** The same as an option of its own, as plugins take it. */
+/** The password as a separate option, as plugins take it. */
 const OWN_OPTION = /("(?:pass|password|passwd)": ?")(?:\\.|[^"\\])+(?=")/gi;
 /** `//user:password@host/share`; a password with a slash is encoded there. */
 const IN_ADDRESS = /(\/\/[^\s/:@"']*:)[^\s/"]+@/g;
 
 /**
- * Masks the passwords of network shares in a text that people see or that is stored next to a backup: in the options of a
- * mount and in the address of a share. Engines repeat both in their messages. In doubt it masks more.
+ * Masks the passwords of network shares in mount options and addresses, which engines repeat in their messages. Use it
+ * for text that is shown, or stored next to a backup. If in doubt, it masks more.
  */
 export function maskSharePasswords(text: string): string {
   return text
     .replace(MOUNT_OPTION, (match: string, name: string, at: number) => {
-      // An engine adds why the mount failed, after a colon, at the end of its message.
+      // Keep the reason for a failed mount, which an engine appends after a colon.
       const next = text.charAt(at + match.length);
       const reason = next === '' || next === '\n' ? match.lastIndexOf(': ') : -1;
       return `${name}${MASK}${reason < 0 ? '' : match.slice(reason)}`;

@@ -2,8 +2,8 @@ import type { ConflictPolicy, ItemSelector, RestoreChoices } from './model';
 import type { ChangeAction, PlannedChange, PlanLine } from './plan';
 
 /*
- * What a person chooses for a restore object by object, as pure functions: the page, the editor and the command line
- * change choices in the same way, and adapters read them in the same way.
+ * Pure functions for the choices of a restore of single objects. The page, the editor, the command line and the
+ * adapters all use them, so that they change and read choices in the same way.
  */
 
 /** The selector that names exactly this change: `service:web`, `volume:node1/data`. */
@@ -13,8 +13,7 @@ export function selectorOf({ id, kind, name }: Pick<PlannedChange, 'id' | 'kind'
 }
 
 /**
- * Whether a selector takes a change: by kind and name, all of a stack, or all below a folder. The last slash of a folder may
- * be left out.
+ * Whether a selector matches a change: by kind and name, by stack, or by folder. A folder's final slash is optional.
  */
 export function selects(
   selector: ItemSelector,
@@ -31,7 +30,6 @@ export function selects(
   );
 }
 
-/** Whether the person chose a change. */
 export function isChosen(
   choices: RestoreChoices,
   change: Pick<PlannedChange, 'id' | 'kind' | 'name' | 'group'>,
@@ -40,7 +38,7 @@ export function isChosen(
   return choices.only?.some((selector) => selects(selector, change)) ?? true;
 }
 
-/** The choices with these changes taken or left out; nothing else changes. */
+/** Returns the choices with these changes selected or deselected. */
 export function withChosen(
   choices: RestoreChoices,
   changes: readonly PlannedChange[],
@@ -58,12 +56,12 @@ export function withChosen(
   };
 }
 
-/** What is done with a change that is there already and differs. */
+/** Returns what to do if the object already exists and differs. */
 export function policyOf(choices: RestoreChoices, id: string): ConflictPolicy {
   return choices.conflicts?.[id] ?? choices.conflict ?? 'skip';
 }
 
-/** A policy for one change; undefined follows the one for all. */
+/** Sets the conflict policy for one change. Undefined resets it to the default. */
 export function withPolicy(
   choices: RestoreChoices,
   id: string,
@@ -72,17 +70,17 @@ export function withPolicy(
   return { ...choices, conflicts: withEntry(choices.conflicts, id, policy) };
 }
 
-/** A new name for one change; an empty one takes it away. */
+/** Sets a new name for one change. An empty name removes it. */
 export function withName(choices: RestoreChoices, id: string, name: string): RestoreChoices {
   return { ...choices, rename: withEntry(choices.rename, id, name.trim() || undefined) };
 }
 
-/** An answer to what a plan asks; an empty one takes it away. */
+/** Sets the answer to a plan's question. An empty answer removes it. */
 export function withAnswer(choices: RestoreChoices, answer: string, value: string): RestoreChoices {
   return { ...choices, answers: withEntry(choices.answers, answer, value.trim() || undefined) };
 }
 
-/** A hindrance that the person accepts, or no longer. */
+/** Accepts a blocker, or withdraws that. */
 export function withAccepted(
   choices: RestoreChoices,
   code: string,
@@ -101,11 +99,14 @@ function withEntry<T>(
   return Object.fromEntries(value === undefined ? others : [...others, [key, value]]);
 }
 
-/** Names of objects in Docker, Consul and Kubernetes alike: what no system takes is said as one types. */
+/**
+ * Common to names in Docker, Consul and Kubernetes, so that names that no system accepts are reported while the user
+ * types.
+ */
 const NAME_PATTERN = /^[A-Za-z0-9](?:[A-Za-z0-9_.-]*[A-Za-z0-9])?$/;
 const NAME_LENGTH = 63;
 
-/** What is wrong with a new name; undefined when nothing is. An empty one is no new name, and right. */
+/** Returns why a new name is invalid. An empty name is valid, and means no rename. */
 export function nameProblem(
   changes: readonly PlannedChange[],
   change: PlannedChange,
@@ -128,29 +129,29 @@ export function nameProblem(
   return twin === undefined ? undefined : `${twin.id} already has this name.`;
 }
 
-/** What stands before the name in the id: volumes of two nodes may have one name. */
+/** Returns the part of the ID before the name, because volumes on two nodes may have the same name. */
 function placeOf({ id, name }: PlannedChange): string {
   return id.endsWith(name) ? id.slice(0, -name.length) : id;
 }
 
-/** How many of the chosen changes there are of each action. */
+/** Counts the chosen changes by action. */
 export function countActions(changes: readonly PlannedChange[]): Record<ChangeAction, number> {
   const counts = { create: 0, update: 0, leave: 0, conflict: 0, cannot: 0 };
   for (const { action, chosen } of changes) if (chosen) counts[action]++;
   return counts;
 }
 
-/** Whether a change is carried out: chosen, and something to do. */
+/** Whether a change is chosen and has something to do. */
 export function isActive({ chosen, action }: Pick<PlannedChange, 'chosen' | 'action'>): boolean {
   return chosen && (action === 'create' || action === 'update');
 }
 
-/** Chosen changes that take something away which is there now. */
+/** Returns the chosen changes that delete or replace existing data. */
 export function destructiveChanges(changes: readonly PlannedChange[]): PlannedChange[] {
   return changes.filter((change) => isActive(change) && change.destructive === true);
 }
 
-/** Lines that say that something which is there now is taken away. */
+/** Returns the lines that announce the loss of existing data. */
 export function destructiveLines(items: readonly PlanLine[]): PlanLine[] {
   return items.filter(({ destructive }) => destructive === true);
 }

@@ -19,12 +19,12 @@ export interface Sheet {
 /** Entries can be conditional: `[first, isPinned && second]`. */
 export type List<T> = readonly (T | false | null | undefined)[] | undefined;
 
-/** The entries of a list that apply. */
+/** Returns the entries whose condition is true. */
 export function listed<T>(list: List<T>): T[] {
   return (list ?? []).filter((entry): entry is T => (entry ?? false) !== false);
 }
 
-/** Sets colour and icon. The words next to it have to say the same. */
+/** Sets the colour and icon. The text next to it must convey the same. */
 export type Tone = 'good' | 'warning' | 'bad' | 'info';
 
 /** Names of VS Code's icons. */
@@ -73,7 +73,7 @@ export interface FactOptions {
   detail?: string | undefined;
   /** A page shows its icon before the value. */
   tone?: Tone | undefined;
-  /** Adds the fact to the row of a tree or a pick, in these words; `true` uses its value. */
+  /** Adds the fact to the row of a tree or a quick pick with this text. `true` uses its value. */
   row?: string | boolean | undefined;
 }
 
@@ -98,7 +98,7 @@ export interface Section {
 export interface Table {
   id: string;
   title: string;
-  /** What a row is. */
+  /** The noun for a row. */
   noun: readonly [one: string, many: string];
   about?: string | undefined;
   columns: readonly Column[];

@@ -1,9 +1,9 @@
 import { coreErrors } from './errors';
 
 /**
- * Waits for work that can't be cancelled, and leaves it behind when the signal is aborted.
+ * Waits for work that can't be cancelled, and abandons it when the signal is aborted.
  *
- * @throws `core.cancelled`, what the work throws
+ * @throws `core.cancelled`, or what the work throws
  */
 export async function untilCancelled<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   let stop = (): void => undefined;

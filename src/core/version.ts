@@ -1,4 +1,4 @@
 declare const __VERSION__: string;
 
-/** Version of this project, as manifests and `--version` state it; the build puts it in. */
+/** The version in manifests and `--version`. The build inserts it. */
 export const VERSION: string = __VERSION__;

@@ -14,25 +14,25 @@ import { failureOf } from './runs';
 
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
-/** What is due so soon (ms) belongs to this run of what runs once: a turn is never taken any sooner. */
+/** `runOnce` also waits for work that is due within this time. */
 const REST = 1_000;
-/** How long (ms) a start waits for what a crash left to be cleaned up. */
+/** How long the start waits for the cleanup after a crash. */
 const TIDY_FIRST_MS = 5_000;
 
 export interface AgentOptions {
-  /** Clusters that are backed up or pruned at the same time. Default: 4. */
+  /** How many clusters are backed up or pruned at the same time. Default: 4. */
   slots?: number;
-  /** How long (ms) a backup may be silent before the next cluster gets its turn beside it. Default: a second. */
+  /** How long a backup may make no progress before its slot goes to the next cluster. Default: a second. */
   patience?: number;
-  /** How long (ms) what runs may take to end when the agent is stopped. Default: a minute. */
+  /** How long running work may take to end when the agent is stopped. Default: a minute. */
   stopLimit?: number;
-  /** How long (ms) a backup or a prune may go on without a sign of progress. Default: 15 minutes. */
+  /** How long a backup or a prune may make no progress before it is cancelled. Default: 15 minutes. */
   silenceLimit?: number;
 }
 
 /**
- * The agent: one loop for all clusters. It sleeps until something is due, and each time that it wakes looks at all that
- * there is anew, so that neither a machine's sleep nor a clock that was set can stop it.
+ * Creates the agent: one loop for all clusters. It sleeps until something is due, and checks everything again each time
+ * it wakes, so that neither a suspended machine nor a changed clock can stop it.
  */
 export function createAgent(parts: AgentParts, options: AgentOptions = {}): Agent {
   return new Loop(parts, options);
@@ -48,13 +48,13 @@ class Loop implements Agent {
   private readonly rehearsals: BackgroundQueue;
   private isOnce = false;
   private readonly runs = new Map<string, ClusterRun>();
-  /** What goes on and has to be awaited in the end. */
+  /** Running work that is awaited before the agent exits. */
   private readonly active = new Set<Promise<void>>();
   private readonly notices = new Set<Promise<void>>();
   private lastTurn: number | undefined;
   private error: Failure | undefined;
   private nap: AbortController | undefined;
-  /** Something ended while the loop was not asleep, or woke it up. */
+  /** Set when work ends or the agent is woken, so that the loop does not go to sleep. */
   private isPoked = false;
   private isAsked = true;
 
@@ -100,7 +100,7 @@ class Loop implements Agent {
 
   private async loop(signal: AbortSignal, isDone: () => boolean): Promise<void> {
     const hard = new AbortController();
-    // Each run listens to them while it goes on.
+    // Each run adds a listener to these signals.
     setMaxListeners(0, signal, hard.signal);
     const onStop = () => this.poke();
     signal.addEventListener('abort', onStop);
@@ -108,7 +108,8 @@ class Loop implements Agent {
     try {
       const tidied = this.tidy(signal);
       this.follow(tidied);
-      // What a crash left is counted, once it is put right. A vault that hangs must not keep the agent from telling so.
+      // Clean up first, so that the counts include what it repairs. Don't wait long: the agent must be able to report a
+      // vault that hangs.
       await Promise.race([tidied, delay(TIDY_FIRST_MS, undefined, { ref: false })]);
       while (!signal.aborted) {
         await this.turn({ soft: signal, hard: hard.signal });
@@ -122,7 +123,7 @@ class Loop implements Agent {
     }
   }
 
-  /** What goes on beside the backups. */
+  /** The queues that run in parallel with the backups. */
   private get lanes() {
     return [this.checks, ...this.copies.all, this.rehearsals];
   }
@@ -154,7 +155,7 @@ class Loop implements Agent {
   }
 
   private async turn(stops: Stops): Promise<void> {
-    // What ended in the meantime concerns its own cluster only; every other reason to wake up concerns all.
+    // Finished work affects only its own cluster. Any other wake-up affects all clusters.
     const all = this.isAsked;
     this.isAsked = false;
     this.isPoked = false;
@@ -170,7 +171,7 @@ class Loop implements Agent {
     }
   }
 
-  /** One that can't be read leaves everything as it was. */
+  /** Reloads the configuration. If it can't be read, the previous clusters stay in use. */
   private async readClusters(): Promise<void> {
     let clusters: AgentCluster[];
     try {
@@ -188,7 +189,7 @@ class Loop implements Agent {
     this.error = undefined;
     const keys = new Set(clusters.map(({ key }) => key));
     for (const [key, run] of this.runs) {
-      // What goes on for one that was taken out comes to its end first.
+      // The running work of a removed cluster finishes first.
       const isBusy = run.isBusy || this.lanes.some(({ current }) => current?.key === key);
       if (!keys.has(key) && !isBusy) this.runs.delete(key);
     }
@@ -209,7 +210,7 @@ class Loop implements Agent {
     });
   }
 
-  /** Nothing waits for notices, but the end. */
+  /** Sends a notification in the background. Only the shutdown waits for it. */
   private tell(cluster: AgentCluster, event: AgentEvent): void {
     const { tells, log } = this.parts;
     log[event.kind === 'recovered' ? 'info' : 'warn'](event.text);
@@ -254,7 +255,7 @@ class Loop implements Agent {
     );
   }
 
-  /** Waits for what was told to stop, for as long as is allowed. */
+  /** Waits for cancelled work to end, up to `stopTimeoutMs`. */
   private async drain(hard: AbortController): Promise<void> {
     const { clock, log } = this.parts;
     const ended = new AbortController();
@@ -263,7 +264,7 @@ class Loop implements Agent {
     );
     const whenEnded = rest.then(() => ended.abort());
     const until = this.now() + this.stopLimit;
-    // The clock may wake up early; how often is bounded, as it may also be set.
+    // The sleep may end early. The number of sleeps is limited, because the clock may be set back.
     for (let times = 0; times < 100 && !ended.signal.aborted && this.now() < until; times += 1) {
       await Promise.race([whenEnded, clock.sleepUntil(new Date(until), ended.signal)]);
     }

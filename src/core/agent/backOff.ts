@@ -2,31 +2,30 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 
 /**
- * How long to wait after so many failures in a row: a minute, or a tenth of what is left where that is less, doubled
- * each time, up to an hour; of that between half and all, so that what failed together is not tried again together.
+ * Returns the delay in milliseconds after consecutive failures. It starts at `firstRetryDelay` and doubles each time,
+ * up to an hour. A random factor from 0.5 to 1 keeps runs that failed together from retrying together.
  *
  * @param failures 1 or more
- * @param interval from one planned moment to the next, in milliseconds; Infinity where there is none
- * @param random 0 to below 1
- * @returns milliseconds
+ * @param interval milliseconds between scheduled times; Infinity if there is no schedule
+ * @param random at least 0, less than 1
  */
 export function pauseAfter(failures: number, interval: number, random: number): number {
   const whole = Math.min(firstPause(interval) * 2 ** (failures - 1), HOUR);
   return whole * (1 - random / 2);
 }
 
-/** How soon to look again where somebody else is at it, in milliseconds. */
+/** Returns the shortest delay in milliseconds, which is also used while another process has the lock. */
 export function firstPause(interval: number): number {
   return Math.min(MINUTE, interval / 10);
 }
 
-/** When something is tried again. Holds nothing of what is tried. */
+/** The time until the next attempt. */
 export class Pause {
   private at = -Infinity;
   private length = 0;
 
   begin(now: number, length: number): void {
-    // A clock shows no parts of a millisecond: who waited for one would look again and again until it is over.
+    // Round up: the clock has no fractions of a millisecond, so waiting for one would be a busy loop.
     this.length = Math.ceil(length);
     this.at = now + this.length;
   }
@@ -41,36 +40,41 @@ export class Pause {
     return this.at;
   }
 
-  /** Also where the clock was set back to before it began: nobody knows how long it lasts by then. */
+  /** Also true if the clock was set back to before the start, because the remaining time is then unknown. */
   isOver(now: number): boolean {
     return now >= this.at || now < this.at - this.length;
   }
 }
 
-/** How often the backup of one planned moment was tried, and when it is tried again. Each moment starts afresh. */
+/**
+ * Counts the attempts at the backup for one scheduled time, and sets the next retry. Each scheduled time starts from
+ * zero.
+ */
 export class Attempts {
   private since = NaN;
   private failures = 0;
   private givenUp = false;
-  /** The last moment that got its backup: a clock that is set back a little comes by it again, after others even. */
+  /**
+   * The last scheduled time that got its backup. A clock that is set back can reach it again, even after other times.
+   */
   private servedLast = NaN;
   private readonly pause = new Pause();
 
-  /** @param isOnce one try is all there is, for whichever moment */
+  /** @param isOnce allows only one attempt in total */
   constructor(private readonly isOnce = false) {}
 
-  /** It was that one try. */
+  /** Whether the only attempt of `isOnce` was made. */
   get isUsedUp(): boolean {
     return this.isOnce && !Number.isNaN(this.since);
   }
 
-  /** Whether the backup of a planned moment is to be tried now. */
+  /** Whether the backup for a scheduled time may be attempted now. */
   mayTry(since: number, now: number): boolean {
     if (this.isUsedUp || this.servedLast === since) return false;
     return this.since !== since || (!this.givenUp && this.pause.isOver(now));
   }
 
-  /** When it is tried again; Infinity: not before the next planned moment. */
+  /** Returns the time of the next attempt, or Infinity if there is none before the next scheduled time. */
   triesAt(since: number): number {
     if (this.servedLast === since) return Infinity;
     if (this.since !== since) return -Infinity;
@@ -78,8 +82,10 @@ export class Attempts {
   }
 
   /**
-   * @param retries how often it is tried again; 0 where that has no sense
-   * @returns whether it was the last time
+   * Records a failed attempt.
+   *
+   * @param retries the maximum number of retries; 0 if retrying is pointless
+   * @returns whether this was the last attempt
    */
   failed(
     { since, next }: { since: number; next: number },
@@ -93,15 +99,15 @@ export class Attempts {
     return this.givenUp;
   }
 
-  /** Somebody else holds the lock: it is looked again soon, and that is no failure. */
+  /** Retries soon because another process has the lock. This does not count as a failure. */
   locked({ since, next }: { since: number; next: number }, now: number): void {
     this.startFor(since);
     this.pause.begin(now, firstPause(next - since));
   }
 
   /**
-   * The moment has its backup: nothing is tried again for it, until another one got its own. Only the last is known: a
-   * clock that is set back by a day must not leave a day without backups.
+   * Records that the scheduled time has its backup. Only the last such time is remembered: a clock that is set back by
+   * a day must not cause a day without backups.
    */
   done(since: number): void {
     this.startFor(since);

@@ -5,46 +5,48 @@ import type { AgentCluster, AgentParts } from './ports';
 import { failureOf } from './runs';
 import { Silence } from './silence';
 
-/** What is done beside the backups, and holds none of them up. */
+/** Work that runs in parallel with the backups and never delays them. */
 export interface BackgroundJob {
   isDue(run: ClusterRun): boolean;
-  /** @returns false where another is at it */
+  /** @returns false if another process is already doing the work */
   work(cluster: AgentCluster, signal: AbortSignal, heard: () => void): Promise<boolean>;
-  /** Starts a sentence: `Copying the backups of "prod"`. */
+  /** Returns the subject for messages: `Copying the backups of "prod"`. */
   what(cluster: string): string;
   failed(run: ClusterRun, error: Failure): void;
   done(run: ClusterRun): void;
 }
 
-/** How it went with one cluster. */
+/** The state of the job for one cluster. */
 interface Attempts {
   pause: Pause;
   failures: number;
-  /** When the last one was begun: milliseconds since 1970. */
+  /** When the last attempt started, in milliseconds since 1970. */
   last: number;
-  /** Why the last one failed. */
+  /** Why the last attempt failed. */
   error?: Failure | undefined;
   silence: Silence;
 }
 
-/** One job for all clusters, one cluster at a time. What fails is tried again, ever later. */
+/** Runs one job for all clusters, one cluster at a time. Failures are retried with growing delays. */
 export class BackgroundQueue {
   current: { key: string } | undefined;
-  /** Each cluster is tried once at most, when its backup is made. */
+  /** Gives each cluster at most one attempt, after its backup. */
   isOnce = false;
   private readonly tried = new Map<string, Attempts>();
 
-  /** @param silenceLimit how long (ms) it may go on without a sign of progress */
   constructor(
     private readonly parts: AgentParts,
     private readonly job: BackgroundJob,
     private readonly silenceLimit: number,
   ) {}
 
-  /** Begins the next one where none goes on; undefined where there is nothing to do. The promise never rejects. */
+  /**
+   * Starts the job for the next cluster. Returns undefined if one is running or nothing is due. The promise never
+   * rejects.
+   */
   start(runs: readonly ClusterRun[], signal: AbortSignal): Promise<void> | undefined {
     if (this.current !== undefined || signal.aborted) return undefined;
-    // The one that waited longest comes first: what fails again and again keeps no other waiting.
+    // The cluster that has waited longest comes first, so that one that keeps failing does not block the others.
     const [run] = runs
       .filter((one) => this.isOpen(one) && this.job.isDue(one))
       .sort((a, b) => this.lastOf(a) - this.lastOf(b));
@@ -53,7 +55,7 @@ export class BackgroundQueue {
     return this.run(run, signal).finally(() => (this.current = undefined));
   }
 
-  /** When one that failed is tried again: milliseconds since 1970. */
+  /** Returns the time of the next retry, in milliseconds since 1970. */
   wakeAt(runs: readonly ClusterRun[]): number {
     const now = this.now();
     const waiting = runs.filter((run) => !this.isOpen(run) && this.job.isDue(run));
@@ -61,7 +63,7 @@ export class BackgroundQueue {
     return this.isOnce ? Infinity : Math.min(...ends.filter((end) => end > now), Infinity);
   }
 
-  /** Why the last attempt failed, as long as there is something left to do. */
+  /** Returns the error of the last attempt, as long as the job is still due. */
   problemOf(run: ClusterRun): Failure | undefined {
     const error = this.tried.get(run.cluster.key)?.error;
     return error !== undefined && this.job.isDue(run) ? error : undefined;
@@ -86,7 +88,7 @@ export class BackgroundQueue {
       );
       tried.failures = 0;
       tried.error = undefined;
-      // What was done shows at the next look; where it does not, it is not done over and over.
+      // Pause after a success too, so that a job that still looks due does not run in a loop.
       tried.pause.begin(this.now(), firstPause(Infinity));
       if (isDone) job.done(run);
     } catch (thrown) {
@@ -98,7 +100,7 @@ export class BackgroundQueue {
       tried.pause.begin(this.now(), pauseAfter(tried.failures, Infinity, random()));
       job.failed(run, error);
     }
-    // Its backups are looked at anew.
+    // Make the runner list its backups again.
     run.wakeAt = this.now();
   }
 

@@ -10,24 +10,27 @@ interface Picked {
   backup: PolicyBackup;
 }
 
-/** A backup that could not be checked, or that somebody else is at. */
+/** A backup whose verification failed, or that another process is verifying. */
 interface Deferred {
   pause: Pause;
   failures: number;
 }
 
-/** The checks of all clusters, one at a time: the oldest first, and never while the cluster's backup is made. */
+/**
+ * Verifies the backups of all clusters one at a time: least recently verified first, and never while the cluster is
+ * being backed up.
+ */
 export class CheckLane {
-  /** What is checked now. */
+  /** The running verification. */
   current: { key: string; since: number } | undefined;
-  /** Each backup is checked once at most, however short a time its checks are apart. */
+  /** Verifies each backup at most once, however short the interval is. */
   isOnce = false;
   private readonly begun = new Set<string>();
   private readonly deferred = new Map<string, Deferred>();
 
   constructor(private readonly parts: AgentParts) {}
 
-  /** Begins the next one where none goes on; undefined where there is nothing to do. The promise never rejects. */
+  /** Starts the next verification. Returns undefined if one is running or none is due. The promise never rejects. */
   start(runs: readonly ClusterRun[], signal: AbortSignal): Promise<void> | undefined {
     if (this.current !== undefined || signal.aborted) return undefined;
     this.forgetOld(runs);
@@ -39,7 +42,7 @@ export class CheckLane {
     });
   }
 
-  /** When the next one is due: milliseconds since 1970. */
+  /** Returns when the next verification is due, in milliseconds since 1970. */
   wakeAt(runs: readonly ClusterRun[]): number {
     if (this.current !== undefined) return Infinity;
     const now = this.now();
@@ -80,7 +83,7 @@ export class CheckLane {
         run.notices.checked(id);
         return;
       }
-      // Somebody else was at it, or it has gone: the next look shows which.
+      // Another process was verifying the backup, or it was deleted. The next listing shows which.
       run.wakeAt = this.now();
       deferred.pause.begin(this.now(), firstPause(Infinity));
     } catch (thrown) {
@@ -100,7 +103,7 @@ export class CheckLane {
     this.deferred.set(name, deferred);
   }
 
-  /** Those that are not put off. */
+  /** Returns the backups that are not deferred. */
   private open(run: ClusterRun): PolicyBackup[] {
     const now = this.now();
     return run.backups.filter(({ id }) => {

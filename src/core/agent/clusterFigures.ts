@@ -6,7 +6,7 @@ import { isCheckOverdue } from '../schedule/checks';
 import type { Failure } from './noticeBook';
 import type { AgentCluster, AgentClusterState } from './ports';
 
-/** What of a cluster's state follows from its backups. */
+/** The part of a cluster's state that is computed from its backups. */
 type OfBackups = Pick<
   AgentClusterState,
   | 'standing'
@@ -19,7 +19,7 @@ type OfBackups = Pick<
   | 'lastSuccess'
 >;
 
-/** The figures of a cluster's backups, for metrics and people. */
+/** Computes the counts and the status of a cluster's backups. */
 export function figuresOf(
   { key, policy, unread }: AgentCluster,
   backups: readonly PolicyBackup[],
@@ -49,7 +49,7 @@ export function figuresOf(
   };
 }
 
-/** What keeps the agent from its work comes first: all the rest may be as it was. */
+/** Puts the problem that blocks the agent first, because the other lines may be outdated. */
 function withProblem(
   standing: Standing,
   problem: Failure | undefined,
@@ -57,7 +57,7 @@ function withProblem(
 ): Standing {
   if (problem === undefined) return standing;
   const { message: text, next } = problem;
-  // No backup is made of one that was never read.
+  // A cluster whose entry was never read is not backed up.
   const code = unread ? 'noBackup' : 'failed';
   const line = { severity: 'bad', code, text, next } as const;
   return { ...standing, state: 'bad', lines: [line, ...standing.lines] };

@@ -18,41 +18,41 @@ import type { AgentCluster, AgentClusterState, AgentEvent, AgentParts } from './
 import { Problem } from './problem';
 import { Silence } from './silence';
 
-/** So soon is the next turn at the earliest (ms), so that none follows itself without a rest. */
+/** The minimum time between two turns, which prevents a busy loop. */
 const REST = 100;
 
-/** The signals of an agent: the first ends its work, the second what has to be done after that, too. */
+/** `soft` cancels the agent's work. `hard` also cancels what runs after that work, such as hooks. */
 export interface Stops {
   soft: AbortSignal;
   hard: AbortSignal;
 }
 
-/** What a cluster's run has from the agent. */
+/** What the agent provides to each runner. */
 export interface RunParts {
   places: Places;
   tell: (cluster: AgentCluster, event: AgentEvent) => void;
-  /** One backup is tried, whatever comes due in the meantime. */
+  /** Only one backup is attempted, even if another becomes due. */
   isOnce: boolean;
-  /** How long (ms) what it runs may be silent. */
+  /** How long a run may make no progress. */
   silenceLimit: number;
 }
 
-/** What the agent does for one cluster, one thing after the other: backups, each with a prune after it, and notices. */
+/** Does the agent's work for one cluster in sequence: backups, a prune after each, and notifications. */
 export class ClusterRun {
-  /** A turn is being taken: no other begins. */
+  /** A turn is running, so no other may start. */
   isBusy = false;
-  /** Its backups are being listed: what is known of them may be outdated. */
+  /** The backups are being listed, so `backups` may be outdated. */
   isLooking = false;
-  /** A backup is made, or waits for its turn among the clusters. */
+  /** A backup is running or waiting for a slot. */
   private isAtBackup = false;
-  /** When its next turn is to be taken, at the latest: milliseconds since 1970. */
+  /** The latest time for the next turn, in milliseconds since 1970. */
   wakeAt = -Infinity;
   backups: readonly PolicyBackup[] = [];
   readonly notices: NoticeBook;
   private readonly next: NextBackup;
   private readonly prunes: PruneRun;
   private readonly silence: Silence;
-  /** Of its checks, which hold up nothing else. */
+  /** Verifications have their own guard, so that a stalled one blocks nothing else. */
   readonly checkSilence: Silence;
   private readonly record = new RunRecord();
   private readonly problem: Problem;
@@ -72,7 +72,7 @@ export class ClusterRun {
     this.prunes = new PruneRun(parts, this.notices, this.silence);
   }
 
-  /** Looks at the cluster's backups, and does what is due. Never throws. */
+  /** Lists the cluster's backups and does what is due. Never throws. */
   async turn(stops: Stops): Promise<void> {
     this.isBusy = true;
     try {
@@ -83,7 +83,7 @@ export class ClusterRun {
         await this.agent.places.take((place) => this.work(stops, place));
       }
       const due = this.due();
-      // One that is made up for next is not told.
+      // Don't report a missed backup that is about to be made.
       if (due?.missedSince !== undefined && !this.isDueNow())
         this.notices.missed(due.schedule, due.missedSince);
     } catch (error) {
@@ -95,7 +95,7 @@ export class ClusterRun {
     }
   }
 
-  /** How often its backups are checked; undefined: not at all. */
+  /** How often the backups are verified; undefined means never. */
   get checkRhythm(): CheckRhythm | undefined {
     return this.canWork ? this.cluster.policy.verify : undefined;
   }
@@ -107,13 +107,13 @@ export class ClusterRun {
     return this.canWork && placesWithoutNewest(target, this.backups, now).length > 0;
   }
 
-  /** The backup whose restore is to be rehearsed now. */
+  /** The backup whose restore is due for a rehearsal. */
   get toRehearse(): PolicyBackup | undefined {
     const state = rehearsalState(this.cluster.policy.drill, this.backups, this.parts.clock.now());
     return this.canWork && state?.isDue === true ? state.newest : undefined;
   }
 
-  /** While a turn goes on: a backup that takes so long that the moment after it has passed as well is a missed one. */
+  /** Called during a turn. Reports a backup as missed if it is still running at the next scheduled time. */
   watch(): void {
     this.problem.tell(this.cluster, this.now());
     if (!this.isAtBackup) return;
@@ -122,19 +122,19 @@ export class ClusterRun {
     this.notices.missed(due.schedule, due.missedSince);
   }
 
-  /** When to watch next: milliseconds since 1970. */
+  /** Returns when to call `watch` next, in milliseconds since 1970. */
   watchAt(): number {
     return Math.min(this.due()?.next.getTime() ?? Infinity, this.problem.dueAt(this.now()));
   }
 
-  /** What a check found, before the vault is read anew. */
+  /** Applies the result of a verification without listing the vault again. */
   checked(id: string, { result, at }: Verification): void {
     const checked = Date.parse(at);
     const before = this.backups.find((backup) => backup.id === id);
     this.backups = this.backups.map((b) => (b.id === id ? { ...b, check: result, checked } : b));
     this.notices.looked(this.backups);
     if (before?.check === result) return;
-    // What kept a prune back may be out of its way now.
+    // The new result may unblock pruning.
     this.prunes.owe();
     this.wakeAt = this.nextTurn();
   }
@@ -168,7 +168,7 @@ export class ClusterRun {
       this.backups = await this.parts.work.backups(this.cluster);
       this.problem.unlisted = undefined;
     } catch (thrown) {
-      // What is known holds: where a backup is due, its own run says what is wrong.
+      // Keep the previous list. If a backup is due, its run reports the problem.
       const error = failureOf(thrown);
       this.problem.unlisted = error;
       const { message, code } = error;
@@ -187,7 +187,7 @@ export class ClusterRun {
     this.noteOthers();
   }
 
-  /** A backup that somebody else made in the meantime ends a failure as well. */
+  /** Clears the failure if another process has made the backup in the meantime. */
   private noteOthers(): void {
     const due = this.due();
     if (due === undefined) {
@@ -202,7 +202,7 @@ export class ClusterRun {
   }
 
   private async work(stops: Stops, place: Place): Promise<void> {
-    // It may have waited for its slot.
+    // Check again, because the run may have waited for its slot.
     const due = this.due();
     if (due !== undefined && this.isDueNow() && !stops.soft.aborted) {
       await this.backUp(due, stops, place);
@@ -238,7 +238,7 @@ export class ClusterRun {
     }
   }
 
-  /** @returns what the hooks after it are told */
+  /** Records a new backup, and returns the event for the `after` hooks. */
   private made(schedule: string, id: string, after: Notice | undefined): Notice | undefined {
     const incomplete = this.backups.find((backup) => backup.id === id)?.incomplete ?? [];
     const isWhole = incomplete.length === 0;
@@ -287,7 +287,7 @@ export class ClusterRun {
     return this.canWork && this.prunes.isDue(this.cluster.policy, this.now());
   }
 
-  /** Milliseconds since 1970; undefined: none is begun. */
+  /** Returns when the next backup starts, in milliseconds since 1970, or undefined if none will. */
   private nextBackup(): number | undefined {
     return this.canWork ? this.next.at(this.due(), this.now()) : undefined;
   }

@@ -4,16 +4,12 @@ import { BackgroundQueue } from './backgroundQueue';
 import type { ClusterRun } from './clusterRun';
 import type { AgentCluster, AgentClusterState, AgentParts } from './ports';
 
-/**
- * A queue for each location that backups are copied to. A location that does not respond, or refuses connections, delays no
- * other.
- */
+/** One queue for each copy location, so that an unreachable location delays no other. */
 export class CopyQueues {
   /** Each cluster is copied once to each location. */
   isOnce = false;
   private readonly queues = new Map<string, BackgroundQueue>();
 
-  /** @param silenceLimit how long (ms) a copy may go on without a sign of progress */
   constructor(
     private readonly parts: AgentParts,
     private readonly silenceLimit: number,
@@ -23,7 +19,7 @@ export class CopyQueues {
     return [...this.queues.values()];
   }
 
-  /** Follows the configuration. */
+  /** Adds and removes queues to match the configuration. */
   update(clusters: readonly AgentCluster[]): void {
     const wanted = new Set(
       clusters.flatMap(({ policy }) => policy.copies?.map(({ to }) => to) ?? []),
@@ -34,7 +30,7 @@ export class CopyQueues {
     for (const to of wanted) if (!this.queues.has(to)) this.queues.set(to, this.queueOf(to));
   }
 
-  /** How it goes with each location of a cluster. */
+  /** Returns the state of each copy location of a cluster. */
   stateOf(run: ClusterRun): Pick<AgentClusterState, 'copies'> {
     const { copies = [] } = run.cluster.policy;
     if (copies.length === 0) return {};

@@ -7,26 +7,28 @@ import type { AgentCluster } from './ports';
 
 const RETRIES = 5;
 
-/** When a cluster's next backup is begun: at its planned moment, and again where that failed. Dates are milliseconds. */
+/**
+ * Decides when a cluster's next backup starts: at its scheduled time, and again after a failure. Times are in
+ * milliseconds since 1970.
+ */
 export class NextBackup {
   private readonly attempts: Attempts;
 
-  /** @param isOnce one backup is tried, whatever comes due in the meantime */
+  /** @param isOnce attempts only one backup, even if another becomes due */
   constructor(isOnce: boolean) {
     this.attempts = new Attempts(isOnce);
   }
 
-  /** The planned moment that counts now; undefined where the policy has none. */
+  /** Returns the current scheduled time, or undefined if the policy has no schedule. */
   due(cluster: AgentCluster, backups: readonly PolicyBackup[], now: Date): Due | undefined {
     return dueOf(cluster.policy, cluster.key, backups, now);
   }
 
-  /** Whether it is to be begun now. */
   isDue(due: Due | undefined, now: number): boolean {
     return due?.due === true && this.attempts.mayTry(due.since.getTime(), now);
   }
 
-  /** When it is begun, retries counted; undefined: never. */
+  /** Returns when the next attempt starts, or undefined if none will. */
   at(due: Due | undefined, now: number): number | undefined {
     if (due === undefined || this.attempts.isUsedUp) return undefined;
     const next = due.next.getTime();
@@ -38,22 +40,24 @@ export class NextBackup {
     this.attempts.done(due.since.getTime());
   }
 
-  /** Somebody else holds the lock: it is looked again soon, and that is no failure. */
+  /** Retries soon because another process has the lock. This does not count as a failure. */
   locked(due: Due, now: number): void {
     this.attempts.locked(momentOf(due), now);
   }
 
   /**
-   * @param run.retries as the policy says; 5 where it says nothing
-   * @param run.random 0 to below 1
-   * @returns whether it was the last try for this moment
+   * Records a failed attempt.
+   *
+   * @param run.retries from the policy. Default: 5
+   * @param run.random at least 0, less than 1
+   * @returns whether this was the last attempt for this scheduled time
    */
   failed(
     due: Due,
     now: number,
     run: { category: ErrorCategory; retries: number | undefined; random: number },
   ): boolean {
-    // What only a person can put right is not put right by trying again; what one cancelled was meant so.
+    // A retry does not fix a usage error, and a cancellation is deliberate.
     const isHopeless = run.category === 'usage' || run.category === 'cancelled';
     const retries = isHopeless ? 0 : (run.retries ?? RETRIES);
     return this.attempts.failed(momentOf(due), now, { retries, random: run.random });

@@ -7,12 +7,12 @@ import type { AgentEvent } from './ports';
 
 export type Failure = Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 
-/** What a notice says, but for the cluster and the time. */
+/** An event without its cluster and time. */
 export type Notice = Omit<AgentEvent, 'cluster' | 'at'>;
 
 /**
- * What people were told of a cluster, so that each is told once: a run of failures as it begins and as the tries of the
- * moment are used up, a missed backup once until there is one again, each damaged backup, and when it is well again.
+ * Sends the notifications of one cluster, each only once: for the first failure and for the last retry, for a missed
+ * backup until a backup succeeds, for each damaged backup, and when a problem is solved.
  */
 export class NoticeBook {
   private failures = 0;
@@ -21,20 +21,20 @@ export class NoticeBook {
   private isPruneTold = false;
   private isBlockedTold = false;
   private isRehearsalTold = false;
-  /** What the last backup lacked, as it was told. */
+  /** The missing objects of the last incomplete backup that was reported. */
   private incompleteTold = '';
   private readonly damagedTold = new Set<string>();
   private readonly checksTold = new Set<string>();
   /** Addresses of locations that backups could not be copied to. */
   private readonly copiesTold = new Set<string>();
 
-  /** @param tell may not throw */
+  /** @param notify must not throw */
   constructor(
     private readonly name: string,
     private readonly tell: (notice: Notice) => void,
   ) {}
 
-  /** @param isUsedUp it is not tried again before the next planned moment */
+  /** @param isUsedUp there is no retry before the next scheduled time */
   runFailed(schedule: string, error: Failure, isUsedUp: boolean): void {
     this.failures += 1;
     const isFirst = this.failures === 1;
@@ -55,7 +55,7 @@ export class NoticeBook {
     this.tell({ kind: 'missed', text, schedule });
   }
 
-  /** There is a backup since the last planned moment. */
+  /** Called when the last scheduled time has a backup. */
   backedUp(schedule: string, backupId?: string): void {
     const wasTold = this.failures > 0 || this.isMissedTold;
     this.failures = 0;
@@ -66,7 +66,7 @@ export class NoticeBook {
     this.recovered(text, { schedule, ...defined({ backupId }) });
   }
 
-  /** @param backups all there are */
+  /** @param backups all backups of the cluster */
   looked(backups: readonly PolicyBackup[]): void {
     const bad = backups.filter(({ check, missing }) => check === 'damaged' && !missing);
     const fresh = bad.filter(({ id }) => !this.damagedTold.has(id));
@@ -91,7 +91,7 @@ export class NoticeBook {
     for (const id of [...this.checksTold]) if (!isThere.has(id)) this.checked(id);
   }
 
-  /** Something keeps the agent from its work: told once while it lasts. */
+  /** Reports a problem that blocks the agent, once for as long as it lasts. */
   blocked(error: Failure): void {
     if (this.isBlockedTold) return;
     this.isBlockedTold = true;
@@ -105,7 +105,7 @@ export class NoticeBook {
     this.recovered(`The agent's problem with "${this.name}" is solved.`);
   }
 
-  /** A backup was made that lacks something: told once as long as the next ones lack the same. */
+  /** Reports an incomplete backup, unless the previous one was missing the same objects. */
   incomplete(schedule: string, backupId: string, incomplete: readonly string[]): void {
     const lacks = JSON.stringify(incomplete);
     if (lacks === this.incompleteTold) return;
@@ -132,7 +132,10 @@ export class NoticeBook {
     this.isPruneTold = false;
   }
 
-  /** Once for all of them until each could be checked or has gone: what keeps one from being read keeps the others, too. */
+  /**
+   * Reports only the first failure until all failed backups are verified or deleted, because they usually share a
+   * cause.
+   */
   checkFailed(id: string, error: Failure): void {
     const isFirst = this.checksTold.size === 0;
     this.checksTold.add(id);
@@ -141,13 +144,13 @@ export class NoticeBook {
     this.tell({ kind: 'checkFailed', text, backupId: id, error });
   }
 
-  /** One was checked, whatever was found, or is no more. */
+  /** Called when a backup was verified, with any result, or no longer exists. */
   checked(id: string): void {
     if (!this.checksTold.delete(id) || this.checksTold.size > 0) return;
     this.recovered(`Backups of "${this.name}" can be verified again.`);
   }
 
-  /** Told once for each location until all is copied there again; the backups themselves are made. */
+  /** Reports a failed copy once for each location, until copying to it works again. */
   copyFailed(to: string, error: Failure): void {
     if (this.copiesTold.has(to)) return;
     this.copiesTold.add(to);
@@ -161,9 +164,10 @@ export class NoticeBook {
   }
 
   /**
-   * Copies that somebody else made end a failure as well. A location that was removed from the configuration is forgotten.
+   * Clears the failure of a location that another process has copied to, and forgets locations that are no longer
+   * configured.
    *
-   * @param locations all there are, and whether the newest backup is missing there
+   * @param locations all configured locations, and whether each lacks the newest backup
    */
   copiesLooked(locations: readonly { to: string; isMissing: boolean }[]): void {
     for (const to of [...this.copiesTold]) {

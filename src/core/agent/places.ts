@@ -2,26 +2,29 @@ import pLimit from 'p-limit';
 import type { LimitFunction } from 'p-limit';
 import type { AgentClock } from './ports';
 
-/** So many times as many runs may go on as have a place: those that wake up together have to fit into memory. */
+/**
+ * The limit for all runs, as a multiple of the slots. Stalled runs give up their slot, but have to fit into memory if
+ * they resume together.
+ */
 const TIMES = 8;
 
-/** What a run has while it works. */
+/** Given to a run so that it can keep its slot. */
 export interface Place {
-  /** It goes on: bytes came, a phase began. */
+  /** Called when bytes arrive or a phase starts. */
   heard(): void;
-  /** For what works here and tells nothing meanwhile. */
+  /** Keeps the slot during local work that reports no progress. */
   during<T>(work: Promise<T>): Promise<T>;
 }
 
 /**
- * Places for runs that work. One that keeps silent waits for its cluster, which takes nothing from here: it goes on without
- * its place, so that hundreds of dead clusters don't keep the living ones waiting.
+ * Limits how many runs work at once. A run without progress is only waiting for its cluster, so it continues without a
+ * slot. Hundreds of unreachable clusters then don't delay the others.
  */
 export class Places {
   private readonly working: LimitFunction;
   private readonly all: LimitFunction;
 
-  /** @param patience how long (ms) a run may be silent before the next one gets its place */
+  /** @param idleMs how long a run may make no progress before the next run gets its slot */
   constructor(
     private readonly clock: AgentClock,
     count: number,
@@ -40,7 +43,7 @@ export class Places {
     );
   }
 
-  /** Begins something; resolves when it has ended or fallen silent. */
+  /** Starts the work, and resolves when it has ended or stalled. */
   private async untilSilent<T>(
     work: (place: Place) => Promise<T>,
     resolve: (value: T) => void,

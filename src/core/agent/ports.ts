@@ -7,39 +7,38 @@ import type { RetentionStop } from '../retention/guards';
 import type { Standing } from '../policy/standing';
 import type { Clock, Log } from '../ports';
 
-/** A cluster that the agent looks after. */
+/** A cluster that the agent manages. */
 export interface AgentCluster {
-  /** Tells clusters apart: vault and name. */
+  /** Unique: the vault and the name. */
   key: string;
   name: string;
   policy: PolicyConfig;
-  /** Why its entry can't be read now. What was read before holds. */
+  /** Why the cluster's entry can't be read now. The last readable entry stays in use. */
   problem?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
-  /** Nothing of it was ever read whole: it is looked at and told of, and nothing is done for it. */
+  /** The entry was never read completely. The cluster is only listed and reported; nothing runs for it. */
   unread?: true;
-  /** Why nothing is begun where its backups lie: nothing answers there. */
+  /** Set while the storage of the backups does not respond. No work is started then. */
   silent?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 }
 
-/** What the agent has done; the caller puts it together from the operations. Each throws a `ClusterBackupError`. */
+/** The operations that the agent runs, provided by the caller. Each throws a `ClusterBackupError`. */
 export interface AgentWork {
-  /** The clusters with a policy, their configuration read anew where it changed. */
+  /** Returns the clusters that have a policy. Reads the configuration again if it has changed. */
   clusters(): Promise<AgentCluster[]>;
   /**
-   * Watches whether there are answers where the backups lie.
+   * Watches whether the storage of the backups responds.
    *
-   * @param changed called when that is another for a cluster
-   * @returns what ends it
+   * @param changed called when that changes for a cluster
+   * @returns a function that stops watching
    */
   watch?(changed: () => void): () => void;
-  /** Backups of a cluster, in any order: those of its vault, or those on the platform. */
+  /** Lists the backups of a cluster in its vault or on the platform, in any order. */
   backups(cluster: AgentCluster): Promise<PolicyBackup[]>;
   /**
-   * As `scheduledBackup` of the operations: undefined where another agent was quicker.
+   * Runs `scheduledBackup`. Returns undefined if another agent has already made the backup.
    *
-   * @param run `before` is called once, under the cluster's lock, when it is certain that a backup is to be made; where it
-   * throws, none is made, and that is what is thrown. Its signal ends it with the run, also where only that is
-   * cancelled. `heard` is called at each sign that it goes on
+   * @param run `before` is called once, under the cluster's lock, when a backup is certain to start. If it throws, no
+   *   backup is made and its error is passed on. Its signal is aborted with the run, also if only the run is cancelled
    */
   backUp(
     cluster: AgentCluster,
@@ -52,10 +51,9 @@ export interface AgentWork {
     signal: AbortSignal,
   ): Promise<{ id: string } | undefined>;
   /**
-   * As `prune` of the operations, without a plan.
+   * Runs `prune` without a plan.
    *
-   * @param known the guard that held the last one up: told once while it lasts, not after each backup
-   * @param heard called at each sign that it goes on
+   * @param previousStop the guard that stopped the last prune, so that it is reported once and not after each backup
    */
   prune(
     cluster: AgentCluster,
@@ -63,11 +61,7 @@ export interface AgentWork {
     known?: RetentionStop['code'],
     heard?: () => void,
   ): Promise<PruneResult>;
-  /**
-   * As `scheduledCheck` of the operations.
-   *
-   * @param heard called at each sign that it goes on
-   */
+  /** Runs `scheduledVerification`. */
   check(
     cluster: AgentCluster,
     id: string,
@@ -75,12 +69,10 @@ export interface AgentWork {
     heard?: () => void,
   ): Promise<Verification | undefined>;
   /**
-   * Copies to a location what the policy wants there and is missing.
+   * Copies the backups that a location lacks according to the policy.
    *
    * @param to the address of the location
-   * @param heard called at each sign that it goes on
-   * @returns false where another is at it
-   * @throws why it was not copied
+   * @returns false if another process is already copying
    */
   copy(
     cluster: AgentCluster,
@@ -91,9 +83,8 @@ export interface AgentWork {
   /**
    * Rehearses the restore of a backup.
    *
-   * @param heard called at each sign that it goes on
-   * @returns false where another is at it
-   * @throws why it could not be, or what it found
+   * @returns false if another process is already rehearsing
+   * @throws if the rehearsal could not run, or failed
    */
   rehearse(
     cluster: AgentCluster,
@@ -101,11 +92,11 @@ export interface AgentWork {
     signal: AbortSignal,
     heard?: () => void,
   ): Promise<boolean>;
-  /** Cleans up after crashes: in the vaults, and what interrupted runs have left in the clusters. */
+  /** Cleans up what crashed or interrupted runs left in the vaults and in the clusters. */
   tidy(signal: AbortSignal): Promise<void>;
 }
 
-/** What happened, for hooks and notices. Holds no secret. */
+/** An event for hooks and notifications. It contains no secrets. */
 export interface AgentEvent {
   kind:
     | 'before'
@@ -124,36 +115,38 @@ export interface AgentEvent {
   cluster: string;
   /** ISO 8601. */
   at: string;
-  /** One sentence for a person. */
+  /** One sentence for people. */
   text: string;
   schedule?: string;
-  /** Of the backup that it is about. */
   backupId?: string;
-  /** What that backup lacks though it was asked for. */
+  /** The requested objects that the backup lacks. */
   incomplete?: readonly string[];
   error?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 }
 
-/** Who is told of what happens. */
+/** Runs hooks and sends notifications. */
 export interface AgentTells {
-  /** Hooks before a backup. @throws where one fails: no backup is made then */
+  /**
+   * Runs the hooks before a backup.
+   * @throws if a hook fails; no backup is made then
+   */
   before(cluster: AgentCluster, event: AgentEvent, signal: AbortSignal): Promise<void>;
-  /** Hooks after one; what fails there is logged, given to `tell`, and changes nothing. */
+  /** Runs the hooks after a backup. A failure is only logged and passed to `notify`. */
   after(
     cluster: AgentCluster,
     event: AgentEvent,
     signal: AbortSignal,
     tell: (event: AgentEvent) => void,
   ): Promise<void>;
-  /** Notices to people. Several may be given before the first has arrived. Never throws. */
+  /** Sends a notification. Calls may overlap. Never throws. */
   notice(cluster: AgentCluster, event: AgentEvent): Promise<void>;
 }
 
-/** A clock that can also be waited by, so that tests can live through a year. */
+/** A clock that can also sleep, so that tests can simulate a year. */
 export interface AgentClock extends Clock {
   /**
-   * Resolves at that time by this clock, when the signal is aborted, and a minute later at the latest, whatever the clock
-   * shows: what is waited for is looked at anew then, so that a machine's sleep or a clock that was set stops nobody.
+   * Resolves at that time, when the signal is aborted, or after a minute of real time, whichever is first. The caller
+   * then checks again, so that neither a suspended machine nor a changed clock blocks it.
    */
   sleepUntil(time: Date, signal: AbortSignal): Promise<void>;
 }
@@ -163,66 +156,68 @@ export interface AgentParts {
   tells: AgentTells;
   clock: AgentClock;
   log: Log;
-  /** 0 to below 1, for the back-off. */
+  /** Returns at least 0 and less than 1, for the back-off. */
   random: () => number;
 }
 
-/** What the agent knows of a cluster, for metrics and for people. Times are milliseconds since 1970. */
+/** The agent's state of a cluster, for metrics and for people. Times are in milliseconds since 1970. */
 export interface AgentClusterState {
   key: string;
   name: string;
-  /** What is done for it right now. */
   running?: { kind: 'backup' | 'prune' | 'check'; since: number };
-  /** When its next backup is begun, retries counted; absent: none is planned. */
+  /** When the next backup or retry starts. Absent if none is scheduled. */
   next?: number;
-  /** Of the last scheduled backup that this agent began: when, and how long it took (milliseconds) once it had ended. */
+  /** When this agent started its last scheduled backup, and, once that has ended, its duration in milliseconds. */
   lastAttempt?: number;
   lastDuration?: number;
-  /** When the last backup that is good was begun, whoever made it. */
+  /** When the last usable backup was started, by any process. */
   lastSuccess?: number;
-  /** Why the last run failed; gone with the next good one. */
+  /** Why the last run failed. Cleared by the next success. */
   lastError?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
-  /** What keeps the agent from looking after it now: its entry can't be read, or its backups can't be listed. */
+  /** Why the agent is blocked: the cluster's entry can't be read, or its backups can't be listed. */
   problem?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
-  /** Another run held the cluster when something was due, which is not done yet. */
+  /** Due work is still waiting, because another run had the cluster's lock. */
   locked?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
-  /** Runs of this agent since it started; an incomplete backup is not a done one. */
+  /** The runs since the agent started. An incomplete backup does not count as done. */
   runs: { done: number; incomplete: number; failed: number };
   failuresInARow: number;
   standing: Standing;
-  /** Backups there are, and the bytes that they take. */
+  /** The number of backups, and their total size. */
   backups: number;
   bytes: number;
-  /** How many things the newest backup lacks though they were asked for. */
+  /** How many requested objects the newest backup lacks. */
   incomplete: number;
   damaged: number;
   checksOverdue: number;
-  /** The oldest last check of a backup, one that was never checked counting from its making. */
+  /**
+   * The oldest time at which a backup was last verified. For a backup that was never verified, its creation time
+   * counts.
+   */
   oldestCheck?: number;
-  /** Backups that this agent pruned since it started. */
+  /** How many backups this agent has pruned since it started. */
   pruned: number;
-  /** The locations that its backups are copied to, and why the last attempt failed; absent: there are none. */
+  /** The copy locations, each with the error of its last attempt. Absent if there are none. */
   copies?: { to: string; problem?: Pick<ErrorInfo, 'code' | 'message' | 'next'> }[];
 }
 
 export interface AgentState {
   started: number;
-  /** When the loop last came round; absent before its first turn. */
+  /** When the loop last ran. Absent before its first turn. */
   lastTurn?: number;
   clusters: AgentClusterState[];
-  /** Why the configuration can't be read now; what was read before holds. */
+  /** Why the configuration can't be read now. The last readable one stays in use. */
   error?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
-  /** Why this agent could not be started again: its program has gone. */
+  /** Set if the agent's program was deleted, so that it could not be restarted. */
   programGone?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 }
 
-/** The agent itself: one loop for all clusters. */
+/** One loop for all clusters. */
 export interface Agent {
-  /** Runs until the signal is aborted; ends what runs then, and resolves. */
+  /** Runs until the signal is aborted, then ends the running work and resolves. */
   run(signal: AbortSignal): Promise<void>;
-  /** Does what is due, and ends when nothing more is due now; a run that failed is not waited for to be tried again. */
+  /** Does what is due, then resolves. It does not wait to retry a failed run. */
   runOnce(signal: AbortSignal): Promise<void>;
   state(): AgentState;
-  /** Looks at once, e.g. when the configuration changed. */
+  /** Checks all clusters immediately, e.g. after the configuration has changed. */
   wake(): void;
 }

@@ -2,17 +2,17 @@ import { errorTable } from '../errors';
 import type { Failure, NoticeBook } from './noticeBook';
 import type { AgentCluster } from './ports';
 
-/** An entry that can't be read is told once it has been so for this long (ms): somebody may be writing it. */
+/** An unreadable entry is reported only after this time, because someone may still be editing it. */
 const WRITING = 30_000;
 
-/** What keeps the agent from looking after a cluster: its entry can't be read, or its backups can't be listed. */
+/** Tracks what blocks the agent for a cluster: its entry can't be read, or its backups can't be listed. */
 export class Problem {
-  /** Why its backups could not be listed at the last look. */
+  /** Why the last listing of the backups failed. */
   unlisted: Failure | undefined;
-  /** Since when its entry can't be read: milliseconds since 1970. */
+  /** Since when the entry has been unreadable, in milliseconds since 1970. */
   private unreadSince: number | undefined;
 
-  /** @param isOnce there is no later look: all is told at once */
+  /** @param isOnce reports immediately, because there is no later check */
   constructor(
     private readonly notices: NoticeBook,
     private readonly isOnce: boolean,
@@ -32,17 +32,20 @@ export class Problem {
     else if (this.isOnce || isKept || this.dueAt(now) === Infinity) this.notices.blocked(problem);
   }
 
-  /** When an entry that can't be read is to be told: milliseconds since 1970; Infinity where it was, or there is none. */
+  /**
+   * Returns when to report an unreadable entry, in milliseconds since 1970. Infinity if there is none, or that time has
+   * passed.
+   */
   dueAt(now: number): number {
     const at = this.unreadSince === undefined ? -Infinity : this.unreadSince + WRITING;
     return at > now ? at : Infinity;
   }
 }
 
-/** The agent, besides what its backups and checks say themselves. */
+/** Errors of the agent itself, apart from those of its backups and verifications. */
 export const agentErrors = errorTable('agent', {
   /**
-   * A hook's program ended with another exit code than 0, or by a signal. Where it is one of `before`, no backup was
+   * A hook's program exited with a code other than 0, or was ended by a signal. If it is a `before` hook, no backup was
    * made.
    */
   hookFailed: {
@@ -50,21 +53,20 @@ export const agentErrors = errorTable('agent', {
     next: 'Check its output in the log, and run it by hand.',
   },
   /**
-   * A hook took longer than its `timeout`, and was ended with all that it had started; or a webhook did not answer in
-   * time.
+   * A hook took longer than its `timeout` and was ended with its child processes, or a webhook did not respond in time.
    */
   hookTimeout: {
     category: 'failed',
     next: 'Find out what it is waiting for, or increase "timeout".',
   },
-  /** A hook's program is not there or can't be run. */
+  /** A hook's program does not exist or can't be run. */
   hookNotStarted: {
     category: 'failed',
     next: 'Correct the path in "command", and make sure that this user may run it. A script needs its interpreter in the first line.',
   },
   /**
-   * A webhook was not reached, could not be trusted, or answered with another status than 2xx; redirects are not
-   * followed. The message has the origin of its address only.
+   * A webhook was unreachable, was not trusted, or returned a status other than 2xx. Redirects are not followed. The
+   * message shows only the origin of the address.
    */
   webhookFailed: {
     category: 'failed',
@@ -75,38 +77,38 @@ export const agentErrors = errorTable('agent', {
     category: 'failed',
     next: 'Another agent may already be running here. Choose another address with --listen HOST:PORT, or turn it off with --no-listen.',
   },
-  /** The address of `--listen` is none of this machine, or this user may not use the port. */
+  /** The address of `--listen` does not belong to this machine, or this user may not use the port. */
   notListening: {
     category: 'failed',
     next: 'Choose an address of this machine with --listen HOST:PORT, or turn it off with --no-listen.',
   },
   /**
-   * A vault did not answer for half a minute, as a dead share does, or a vault or a platform did not list its backups
-   * within a minute. Nothing is begun there until it does.
+   * A vault did not respond for half a minute, as with a dead share, or a vault or a platform did not list its backups
+   * within a minute. No work is started there until it responds.
    */
   vaultSilent: {
     category: 'failed',
     next: 'Check that the disk or share is mounted and responds. The agent then continues automatically.',
   },
   /**
-   * The program of a running agent has gone, as an update of the extension takes it away. It goes on from memory, and
-   * can't be started again from there.
+   * The program of a running agent was deleted, e.g. by an update of the extension. The agent keeps running from
+   * memory, but can't be restarted from that path.
    */
   programGone: {
     category: 'failed',
     next: 'Print the service definition again with the new version ("cluster-backup agent unit"), then restart the service.',
   },
   /**
-   * A scheduled backup, a prune or a check showed no progress for a quarter of an hour, and was given up. Where it does
-   * not even end then, nothing further is begun for its cluster before it has.
+   * A scheduled backup, a prune or a verification made no progress for 15 minutes and was cancelled. If it still does
+   * not end, nothing else is started for its cluster until it does.
    */
   runSilent: {
     category: 'failed',
     next: 'Check that the cluster and the vault respond. The agent will try again.',
   },
   /**
-   * Something that was due for `agent --once` is not done: it failed, its cluster's entry can't be read, a secret is
-   * missing, or another run held the cluster. The message names each.
+   * Work that was due for `agent --once` is not done: it failed, the cluster's entry can't be read, a secret is
+   * missing, or another run had the cluster's lock. The message names each case.
    */
   runsFailed: { category: 'failed', next: 'The messages above show the reason and what to do.' },
 });

@@ -10,17 +10,17 @@ import type { Place } from './places';
 import type { AgentCluster, AgentClusterState, AgentEvent, AgentParts } from './ports';
 import type { Sign, Silence } from './silence';
 
-/** What came of one run of a schedule. */
+/** The result of one scheduled run. */
 export interface BackupRunResult {
-  /** Of the backup that was made; without it, and without an error, somebody else had made one already. */
+  /** The ID of the new backup. If there is neither an ID nor an error, another process had already made the backup. */
   id?: string;
-  /** Left out where it was only stopped together with the agent. */
+  /** Not set if the run was only stopped together with the agent. */
   error?: ErrorInfo;
-  /** What the hooks after it are told; left out where nothing was begun. */
+  /** The event for the `after` hooks. Not set if nothing was started. */
   after?: Notice;
 }
 
-/** Has one backup made, with the hooks before it. Never throws. */
+/** Runs the `before` hooks and one backup. Never throws. */
 export async function runBackup(
   { work, tells }: AgentParts,
   cluster: AgentCluster,
@@ -57,7 +57,7 @@ export async function runBackup(
   }
 }
 
-/** Has the hooks after a backup run; what fails there is logged, and what fails of theirs given to `tell`. Never throws. */
+/** Runs the `after` hooks. Errors are logged, and failed hooks are passed to `notify`. Never throws. */
 export async function runHooksAfter(
   { tells, log }: AgentParts,
   cluster: AgentCluster,
@@ -74,17 +74,17 @@ export async function runHooksAfter(
 
 const DAY = 86_400_000;
 
-/** When a cluster is pruned: after each good backup, and once a day besides. */
+/** Prunes a cluster after each successful backup, and at least once a day. */
 export class PruneRun {
-  /** Backups that went. */
+  /** How many backups were deleted. */
   removed = 0;
-  /** Why the last one was not begun: somebody else was at it. */
+  /** Set if the last prune did not start because another process had the lock. */
   locked: Failure | undefined;
   private readonly pause = new Pause();
   private failures = 0;
   private last: number | undefined;
   private isOwed = false;
-  /** The guard that held the last one up. */
+  /** The guard that stopped the last prune. */
   private heldBy: RetentionStop['code'] | undefined;
 
   constructor(
@@ -93,25 +93,25 @@ export class PruneRun {
     private readonly silence: Silence,
   ) {}
 
-  /** Something changed that a prune may follow from. */
+  /** Makes a prune due, after a change that may affect it. */
   owe(): void {
     this.isOwed = true;
   }
 
-  /** A clock that was set back does not put it off. */
+  /** A clock that was set back does not delay the prune. */
   isDue(policy: PolicyConfig, now: number): boolean {
     if (!letsGo(policy) || !this.pause.isOver(now)) return false;
     return this.isOwed || this.last === undefined || Math.abs(now - this.last) >= DAY;
   }
 
-  /** Milliseconds since 1970; Infinity where the policy lets nothing go. */
+  /** Returns milliseconds since 1970, or Infinity if the policy never deletes anything. */
   dueAt(policy: PolicyConfig, now: number): number {
     if (!letsGo(policy)) return Infinity;
     const at = this.isOwed || this.last === undefined ? now : this.last + DAY;
     return Math.max(at, this.pause.until);
   }
 
-  /** @returns whether backups went */
+  /** @returns whether backups may have been deleted */
   async run(cluster: AgentCluster, signal: AbortSignal): Promise<boolean> {
     const { work, clock, log, random } = this.parts;
     try {
@@ -145,7 +145,7 @@ export class PruneRun {
       this.failures += 1;
       this.pause.begin(now, pauseAfter(this.failures, Infinity, random()));
       this.notices.pruneFailed(error);
-      // Some may have gone before it failed.
+      // Some backups may have been deleted before the failure.
       return true;
     }
   }
@@ -165,15 +165,15 @@ type Told = Pick<
   'running' | 'lastAttempt' | 'lastDuration' | 'lastError' | 'locked'
 >;
 
-/** What came of a cluster's runs since the agent started. Times are milliseconds since 1970. */
+/** The results of a cluster's runs since the agent started. Times are in milliseconds since 1970. */
 export class RunRecord {
-  /** The planned moment whose run failed, until there is a backup since then. */
+  /** The scheduled time whose run failed, until a newer backup exists. */
   failedSince: number | undefined;
   private readonly told: Told = {};
   private readonly runs = { done: 0, incomplete: 0, failed: 0 };
   private failuresInARow = 0;
 
-  /** Why the last run failed, until there is a good one. */
+  /** Why the last run failed, until a run succeeds. */
   get failure(): Failure | undefined {
     return this.told.lastError;
   }
@@ -189,7 +189,7 @@ export class RunRecord {
     delete this.told.locked;
   }
 
-  /** However it ended. */
+  /** Called for any outcome. */
   backupEnded(at: number): void {
     // The clock may have been set back meanwhile.
     this.told.lastDuration = Math.max(0, at - (this.told.lastAttempt ?? at));
@@ -200,7 +200,7 @@ export class RunRecord {
     this.told.running = { kind: 'prune', since: at };
   }
 
-  /** Somebody else was at it when something was due. */
+  /** Records that another process had the lock when work was due. */
   lockedBy(error: Failure): void {
     this.told.locked = error;
   }
@@ -213,7 +213,7 @@ export class RunRecord {
     this.runs[isWhole ? 'done' : 'incomplete'] += 1;
   }
 
-  /** @param since the planned moment that it ran for */
+  /** @param since the scheduled time of the run */
   failed(error: Failure, since: number): void {
     this.runs.failed += 1;
     this.failuresInARow += 1;

@@ -2,38 +2,40 @@ import { withOwnSignal } from '../ownSignal';
 import { agentErrors } from './problem';
 import type { AgentClock } from './ports';
 
-/** How often one looks whether anything was heard before it has been silent for too long. */
+/** How many times the run is checked within the time limit. */
 const LOOKS = 15;
-/** So many looks more is what was cancelled given to end. */
+/** How many more checks a cancelled run has to end. */
 const LOOKS_TO_END = 2;
 
-/** What a run tells while it goes on. */
+/** Given to a run so that it can report progress. */
 export interface Sign {
-  /** Aborted when the agent stops, and when nothing was heard for too long. */
+  /** Aborted when the agent stops or the run stalls. */
   signal: AbortSignal;
-  /** It goes on: bytes came, a phase began. */
+  /** Called when bytes arrive or a phase starts. */
   heard: () => void;
-  /** For what has a limit of its own: meanwhile nothing has to be heard. */
+  /** Suspends the time limit during work that has its own. */
   apart: <T>(work: Promise<T>) => Promise<T>;
 }
 
 /**
- * A limit on silence for what a cluster's runs do. A dead share answers to nothing, not even to being cancelled: such a
- * run is left behind, and none of the cluster begins before it has come to its end.
+ * Cancels the runs of a cluster that make no progress. A run on a dead share does not even react to that. It is then
+ * abandoned, and no other run starts until it has ended.
  */
 export class Silence {
   private isLeftBehind = false;
 
-  /** @param limit milliseconds; told by looks, so that neither a machine's sleep nor a clock that was set counts */
+  /** @param limitMs counted in checks, so that a suspended machine or a changed clock does not count */
   constructor(
     private readonly clock: AgentClock,
     private readonly limit: number,
   ) {}
 
   /**
-   * @param what `The backup of "prod"`
-   * @param outer of the agent
-   * @throws `agent.runSilent`, what the work throws
+   * Runs the work, and cancels it if it makes no progress.
+   *
+   * @param subject for the error message: `The backup of "prod"`
+   * @param outer the agent's signal
+   * @throws `agent.runSilent`, or what the work throws
    */
   within<T>(what: string, outer: AbortSignal, work: (sign: Sign) => Promise<T>): Promise<T> {
     if (this.isLeftBehind) {
@@ -53,7 +55,7 @@ export class Silence {
   ): Promise<T> {
     const told: Told = { silent: 0, apart: 0 };
     const over = new AbortController();
-    // Once the agent stops, this is waited for no longer than all the rest.
+    // Once the agent stops, its own time limit applies.
     const end = () => over.abort();
     outer.addEventListener('abort', end, { once: true });
     const working = work({ signal, ...signsOf(told) });
@@ -78,7 +80,7 @@ export class Silence {
     }
   }
 
-  /** Waits until nothing was told for so many looks; false where it was over before. */
+  /** Waits for that many checks without progress. Returns false if the run ends first. */
   private async isSilent(told: Told, looks: number, over: AbortSignal): Promise<boolean> {
     while (told.silent < looks) {
       const next = this.clock.now().getTime() + this.limit / LOOKS;
@@ -95,7 +97,7 @@ export class Silence {
   }
 }
 
-/** What was heard of a run: looks since the last sign, and things that go on apart. */
+/** The number of checks since the last progress, and of tasks that suspend the time limit. */
 interface Told {
   silent: number;
   apart: number;

@@ -6,32 +6,29 @@ export const configErrors = errorTable('config', {
   unreadable: { category: 'usage', next: 'Check that the file exists and that you may read it.' },
   /** The configuration has a mistake; the message names file and line. */
   invalid: { category: 'usage', next: 'Open the file and fix the line in the message.' },
-  /** The file has more than 8 MB, which is no configuration. */
+  /** The file is larger than 8 MB, which is too large for a configuration. */
   tooLarge: {
     category: 'usage',
     next: 'Check that this is the right file, or split it into several files.',
   },
   /** The configuration could not be written. */
   notWritten: { category: 'failed', next: 'Check that you may write to the folder.' },
-  /** The file has a cluster of that name. */
+  /** The file already has a cluster with that name. */
   nameTaken: { category: 'usage', next: 'Choose another name for the cluster.' },
   /**
-   * A secret holds a character that nobody sees, or is neither UTF-8 nor UTF-16: what would be used is not what you
+   * A secret contains an invisible character, or is neither UTF-8 nor UTF-16. The value used would differ from what you
    * see.
    */
   badSecret: {
     category: 'refused',
     next: 'Save the secret again, as plain UTF-8 text, or enter it once more.',
   },
-  /**
-   * Some backups open neither with the present passphrase nor with a former one that is known here. Nothing was
-   * changed.
-   */
+  /** Some backups open with neither the current passphrase nor a known previous one. Nothing was changed. */
   otherPassphrase: {
     category: 'refused',
     next: 'Enter the passphrase that the backups were made with, or change it: see "Changing the passphrase" in docs/configuration.md.',
   },
-  /** A secret that the configuration refers to is not there. */
+  /** A secret that the configuration refers to is missing. */
   secretMissing: {
     category: 'refused',
     next: 'Set the environment variable, or enter the secret when asked.',

@@ -3,16 +3,16 @@ import type { Node } from 'jsonc-parser';
 import type { Doubled, TextProblem } from './textFile';
 
 export interface Contradiction extends TextProblem {
-  /** Absent when it is about the file. */
+  /** Absent if the problem concerns the whole file. */
   cluster?: string;
 }
 
 /**
- * What a configuration says more than once. The last one counts, as for every reader of JSON; only encryption is never
- * switched off so.
+ * Reports fields that appear more than once. As in any JSON parser the last one wins, but it may never turn encryption
+ * off.
  *
- * @param lineOf of an offset, one-based
- * @returns `faults`: what can't be used; `doubts`: what can, and should be looked at
+ * @param lineOf returns the one-based line of an offset
+ * @returns `faults` make the entry unusable; `doubts` are only warnings
  */
 export function contradictions(
   doubled: readonly Doubled[],

@@ -9,7 +9,7 @@ const EMPTY = `{
 }
 `;
 
-/** Changes one value; comments and layout of the rest stay as they are. `undefined` removes it. */
+/** Changes one value, and keeps all other comments and formatting. `undefined` removes the value. */
 export function editConfig(text: string, path: JSONPath, value: unknown): string {
   const base = text.trim() === '' ? EMPTY : text;
   const [bare, ...more] = modify(base, path, value, {});
@@ -21,12 +21,12 @@ export function editConfig(text: string, path: JSONPath, value: unknown): string
   return applyEdits(base, edits);
 }
 
-/** What follows on the line of the last field or row: a comment that belongs to it, perhaps after a comma. */
+/** A comment at the end of the line of the last field or row, possibly after a comma. */
 const REMARK = /^(,?)([ \t]*(?:\/\/[^\r\n]*|\/\*[^\r\n]*?\*\/))[ \t]*(?=[\r\n])/;
 
 /**
- * Without a field or a row of several, and the comment behind it on its line. What stands on other lines stays: the
- * library would lay the neighbours out anew and mix their comments up.
+ * Removes one of several fields or rows, with the comment on its line. The library would reformat the neighbours and
+ * mix up their comments.
  */
 function without(base: string, path: JSONPath): string | undefined {
   const tree = parseTree(base, [], { allowTrailingComma: true });
@@ -46,16 +46,16 @@ function without(base: string, path: JSONPath): string | undefined {
   return base.slice(0, from) + between + (isOpen ? layoutOf(base).eol : '') + after;
 }
 
-/** A comment behind what went, and what leads to the next line's first word. */
+/** The comment after a removed entry, and the white space up to the next line's first word. */
 const REST_OF_LINE = /^[ \t]*(?:\/\/[^\r\n]*|\/\*[^\r\n]*?\*\/)?[ \t]*(?:\r?\n[ \t]*)?/;
 
-/** A further field or row comes below the comment of the one before: the library puts it in between. */
+/** Inserts a field or row below the previous one's comment. The library would insert it before that comment. */
 function insertedAfterComment(base: string, { offset, length, content }: Edit): string | undefined {
   const [whole, comma, remark] = REMARK.exec(base.slice(offset)) ?? [];
   if (whole === undefined || length > 0 || !content.startsWith(',')) return undefined;
   const layout = layoutOf(base);
   const before = `${base.slice(0, offset)},${remark ?? ''}${layout.eol}`;
-  // The line's own indent: by it the layout of what comes is told.
+  // The formatter takes the layout of the new text from this line's indent.
   const indent = /[ \t]*(?=[^\r\n]*$)/.exec(base.slice(0, offset))?.[0] ?? '';
   const added = indent + content.slice(1).trim() + (comma ?? '');
   const text = before + added + base.slice(offset + whole.length);
@@ -66,7 +66,7 @@ function insertedAfterComment(base: string, { offset, length, content }: Edit): 
 /**
  * Adds a cluster's entry.
  *
- * @throws `config.nameTaken` when the file has one of that name
+ * @throws `config.nameTaken` if the name is already used
  */
 export function addCluster(text: string, name: string, entry: Record<string, unknown>): string {
   const tree = parseTree(text);
@@ -85,7 +85,7 @@ function layoutOf(text: string) {
   };
 }
 
-/** What of a policy a page edits; hooks and notices are edited in the file itself. */
+/** The policy fields that the page edits. Hooks and notifications are edited in the file. */
 export const EDITED_FIELDS = [
   'schedules',
   'manualCount',

@@ -1,22 +1,21 @@
 import { sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** What restic and rclone call their places elsewhere, and what file managers do. */
+/** Prefixes of remote locations in restic, rclone and file managers. */
 const REMOTE =
   /^(s3|rclone|sftp|rest|b2|gs|azure|azureblob|swift|ssh|scp|smb|cifs|nfs|ftps?|webdav|https?|gdrive|onedrive|dropbox):/i;
-/** `nas:/volume`, as NFS, scp and rsync write it; one letter is a drive of Windows. */
+/** `nas:/volume`, as in NFS, scp and rsync. A single letter is a Windows drive. */
 const ON_HOST = /^[\w.@-]{2,}:\//;
 const VARIABLE = /\$\{\w+\}|\$[A-Z][A-Z0-9_]+|%[A-Za-z]\w+%/;
 
-/** What a path begins with; a "./" behind it says that the rest is meant as it stands. */
+/** The root of a path. A "./" after it means that the rest is literal. */
 const ROOT = /^(?:[a-z]:)?[/\\]?/i;
 const LITERAL = /^(?:[a-z]:)?[/\\]?\.[/\\]/i;
 
 /**
- * Why a text of the configuration can't be the folder of a vault or of copies, with the right spelling where there is one;
- * undefined where it can.
+ * Returns why a configured text can't be the folder of a vault or of copies, with the correct spelling if there is one.
  *
- * @param separator of this system's paths
+ * @param separator this system's path separator
  */
 export function folderProblem(text: string, separator = sep): string | undefined {
   if (LITERAL.test(text)) return control(text);
@@ -43,9 +42,9 @@ export function folderProblem(text: string, separator = sep): string | undefined
 }
 
 /**
- * Why a path means no folder of this machine, also where a person types it.
+ * Returns why a configured or typed path can't be a folder on this machine.
  *
- * @param separator of this system's paths
+ * @param separator this system's path separator
  */
 export function pathProblem(text: string, separator = sep): string | undefined {
   const [, user] = /^~([^/\\]+)/.exec(text) ?? [];
@@ -58,7 +57,7 @@ export function pathProblem(text: string, separator = sep): string | undefined {
   return undefined;
 }
 
-/** What a single backslash made of a path: `"C:\backups"` holds a backspace. */
+/** The characters that single backslashes produce in JSON: `"C:\backups"` contains a backspace. */
 const ESCAPES: Readonly<Record<string, string>> = {
   '\b': 'b',
   '\f': 'f',

@@ -17,9 +17,9 @@ import { clusterSchema, configFileSchema } from './schema';
 import type { copiesSchema, EncryptionConfig } from './schema';
 import type { SchemaProblem } from './schemaProblems';
 
-/** A place in a configuration file that can't be used, and why. */
+/** A mistake in a configuration file, with its position. */
 export interface ConfigProblem {
-  /** Cluster the problem belongs to; absent when it is about the file. */
+  /** Absent if the problem concerns the whole file. */
   cluster?: string;
   message: string;
   /** Zero-based. */
@@ -28,18 +28,18 @@ export interface ConfigProblem {
   line: number;
 }
 
-/** One cluster as the file has it: parsed, paths resolved, secrets still references. */
+/** A parsed cluster entry. Paths are resolved, and secrets are still references. */
 export interface ClusterConfig {
   name: string;
   system: string;
-  /** The file it stands in. */
+  /** The configuration file that contains the entry. */
   file: string;
-  /** Absolute folder of its vault. */
+  /** The absolute folder of the vault. */
   vault: string;
-  /** The file names no vault for it. */
+  /** The file sets no vault for this cluster. */
   isDefaultVault?: true;
   encryption: EncryptionConfig;
-  /** The file's with the cluster's own fields over it; undefined: nothing happens by itself. */
+  /** The file's policy, overridden by the cluster's fields. If undefined, nothing runs automatically. */
   policy?: PolicyConfig;
   /** The system's own fields. */
   connection: Record<string, unknown>;
@@ -48,29 +48,29 @@ export interface ClusterConfig {
 export interface ParsedConfig {
   file: string;
   clusters: ClusterConfig[];
-  /** What can't be used. */
+  /** Mistakes that make an entry or the file unusable. */
   problems: ConfigProblem[];
-  /** What is used as it stands, and is hardly meant so. */
+  /** Settings that are used, but are probably mistakes. */
   warnings?: ConfigProblem[];
 }
 
 export interface ParseOptions {
   systems: readonly SystemDefinition[];
-  /** Absolute; used where the file names no vault. */
+  /** An absolute path, used if the file sets no vault. */
   defaultVault: string;
-  /** What `~` means; the user's home folder when left out. */
+  /** What `~` expands to. Default: the user's home folder. */
   home?: string | undefined;
 }
 
-/** A path of the configuration file, absolute: `~` is the home folder, the rest is relative to the file. */
+/** Makes a configured path absolute: `~` is the home folder, and relative paths start at the file's folder. */
 export function resolveConfigPath(file: string, path: string, home?: string): string {
   const full = expandHome(path, home);
   return isAbsolute(full) ? full : resolve(dirname(file), full);
 }
 
 /**
- * Reads the text of a `cluster-backup.jsonc`. One wrong cluster never hides the others: each problem is
- * returned with its place, and what is right is usable.
+ * Parses a `cluster-backup.jsonc`. An invalid cluster never hides the others: each problem is returned with its
+ * position, and the valid clusters are usable.
  */
 export function parseConfig(source: string, file: string, options: ParseOptions): ParsedConfig {
   const text = source.replace(/^\ufeff/, ' ');
@@ -117,7 +117,7 @@ function readFile(reading: Reading, clusters: ClusterConfig[]): void {
       const words = isCluster ? 'Move clusters into "clusters": {…}.' : message;
       report(offsetAt(tree, path), sentence({ path, message: words }));
     }
-    // A default that can't be read is never replaced by a weaker one: no encryption, another vault.
+    // Never fall back from an invalid default to a weaker one, such as no encryption or another vault.
     return;
   }
   const { faults, doubts } = contradictions(doubledMembers(tree), lineOf);
@@ -141,7 +141,7 @@ function readFile(reading: Reading, clusters: ClusterConfig[]): void {
 const hasSystem = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && 'system' in value;
 
-/** Two clusters whose folders in the vault are one to the system, as it takes letters in either case. */
+/** Warns about two clusters that share a folder in the vault because the file system ignores letter case. */
 function warnOfTwins({ tree, warn }: Reading, clusters: readonly ClusterConfig[]): void {
   const known = new Map<string, string>();
   for (const { name, vault } of clusters) {
@@ -154,7 +154,7 @@ function warnOfTwins({ tree, warn }: Reading, clusters: readonly ClusterConfig[]
   }
 }
 
-/** What the file says for all of its clusters. */
+/** The file's settings for all of its clusters. */
 interface Defaults {
   vault?: string | undefined;
   encryption?: EncryptionConfig | undefined;
@@ -218,7 +218,7 @@ function readCluster(
     system: string;
   };
   const folder = vault ?? defaults.vault;
-  // A default for all counts where a system can be started for it.
+  // The file's default applies only to cluster types that can be rehearsed.
   const asked = ownDrill && { ...defaults.drill, ...ownDrill };
   const drill = system.scratch === undefined ? undefined : (asked ?? defaults.drill);
   if (ownDrill !== undefined && drill === undefined) {
@@ -248,13 +248,13 @@ function readCluster(
       ? { vault: oneSpelling(options.defaultVault), isDefaultVault: true }
       : { vault: oneSpelling(absolute(folder)) }),
     encryption: resolveKeyPaths(absolute, encryption ?? defaults.encryption ?? 'none'),
-    // By a policy that can't be meant nothing is done, and nothing deleted; the cluster itself is usable.
+    // An invalid policy is dropped, so that it runs and deletes nothing. The cluster stays usable.
     ...(wanted !== undefined && faults.length === 0 && { policy: wanted }),
     connection: resolvePaths(absolute, connection, system.pathFields),
   };
 }
 
-/** Where the field stands, by its name; what is missing is told where it should be. */
+/** Returns the offset of a field's name, or that of the nearest parent if the field is missing. */
 function offsetAt(tree: Node, path: JSONPath): number {
   for (let length = path.length; length > 0; length--) {
     const node = nodeAt(tree, path.slice(0, length));
@@ -289,7 +289,7 @@ function resolveKeyPaths(absolute: Absolute, encryption: EncryptionConfig): Encr
   };
 }
 
-/** Fields are named `caFile`, or `engines[].caFile` for one of each object in a list. */
+/** A field is written as `caFile`, or as `engines[].caFile` for that field of each object in a list. */
 function resolvePaths(
   absolute: Absolute,
   connection: Record<string, unknown>,

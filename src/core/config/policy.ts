@@ -38,7 +38,7 @@ const hookSchema = z
   )
   .describe('A command to run, or a webhook to call.');
 
-/** When backups of a cluster are made, how long they are kept, how often they are checked, and who is told. */
+/** When a cluster is backed up, how long backups are kept, how often they are verified, and who is notified. */
 export const policySchema = z
   .strictObject({
     schedules: z
@@ -138,24 +138,23 @@ export const policySchema = z
   })
   .describe('Schedules, retention, verification and notifications.');
 
-/** A policy, with what stands beside it in the entry and happens by itself as well. */
+/** A policy, together with the other automatic settings of the cluster's entry. */
 export type PolicyConfig = z.infer<typeof policySchema> & {
-  /** Where backups are copied; folders are absolute. */
+  /** The copy locations. Folders are absolute. */
   copies?: readonly CopyTarget[] | undefined;
-  /** How often the restore of the newest backup is rehearsed, and where, if not in a system that is started here. */
+  /** How often the restore of the newest backup is rehearsed, and on which host. Default: this machine. */
   drill?: { every: string; host?: string | undefined } | undefined;
 };
 export type Hook = z.infer<typeof hookSchema>;
 
-/** What is wrong with a policy, and in which of its fields: `['schedules', 0, 'interval']`. */
+/** A problem of a policy, with the path of its field: `['schedules', 0, 'interval']`. */
 export interface PolicyFault {
   path: (string | number)[];
   message: string;
 }
 
 /**
- * What is wrong with the policy of a cluster beyond the form of its fields: what contradicts itself, and what its system
- * can't do.
+ * Returns the errors that the schema can't find: contradictions, and settings that the cluster type does not support.
  */
 export function policyFaults(policy: PolicyConfig, system: SystemDefinition): PolicyFault[] {
   const { schedules = [], manualCount, maxBackups, mode, parts = [] } = policy;
@@ -190,10 +189,10 @@ export function policyFaults(policy: PolicyConfig, system: SystemDefinition): Po
   return faults;
 }
 
-/** Numbers of minutes that are as many months in a policy: monthly, quarterly, half-yearly, yearly. */
+/** Minutes that were probably meant as months: monthly, quarterly, half-yearly, yearly. */
 const MONTHLY = /^(1|2|3|6|12)m$/;
 
-/** What a policy may well say, and hardly means: it holds as it stands. */
+/** Returns warnings about settings that are valid and applied, but are probably mistakes. */
 export function policyDoubts({ schedules = [] }: PolicyConfig = {}): PolicyFault[] {
   const units = new Set(schedules.map(({ interval }) => interval.at(-1)));
   if (units.has('M') || !(units.has('d') || units.has('w') || units.has('y'))) return [];
@@ -209,16 +208,16 @@ function pathOf(field: string): (string | number)[] {
   return field.split('.').map((part) => (/^\d+$/.test(part) ? Number(part) : part));
 }
 
-/** What of a policy says how long backups are kept. */
+/** The retention fields of a policy. */
 export type VaultRetention = Pick<
   PolicyConfig,
   'schedules' | 'manualCount' | 'maxBackups' | 'timeZone' | 'smallerBy'
 >;
 
-/** Where copies go, and how long they stay there. */
+/** A copy location and its retention. */
 export interface CopyTarget {
-  /** As `readCopyAddress` takes it. */
+  /** An address for `parseCopyAddress`. */
   to: string;
-  /** Where left out, they stay as long as the policy says of those in the vault. */
+  /** Default: the retention of the vault. */
   keep?: VaultRetention | undefined;
 }

@@ -7,26 +7,26 @@ import type { EditedField } from './edit';
 import { policySchema } from './policy';
 import type { PolicyConfig } from './policy';
 
-/** What a cluster says of these itself; what is left out is the file's default. */
+/** The editable fields that a cluster sets itself. The file's defaults apply to the others. */
 export type EditedPolicy = Pick<PolicyConfig, EditedField>;
 
 /** Where a field is set: for the cluster, for all clusters of the file, or not at all. */
 export type SetIn = 'cluster' | 'file' | 'nobody';
 
-/** A cluster's policy as the file has it. */
+/** A cluster's policy as written in the file. */
 export interface WrittenPolicy {
-  /** What its own entry says. */
+  /** From the cluster's entry. */
   own?: PolicyConfig;
-  /** What the file says for all its clusters. */
+  /** The file's default for all clusters. */
   inherited?: PolicyConfig;
   encryption: SetIn;
   vault: SetIn;
 }
 
 /**
- * Reads of a configuration's text what it says of a cluster's policy, and where.
+ * Reads a cluster's policy from the text of a configuration, and where each part is set.
  *
- * @throws `config.invalid` where the cluster is not there or its policy can't be read
+ * @throws `config.invalid` if the cluster is missing or its policy is invalid
  */
 export function readPolicy(text: string, cluster: string): WrittenPolicy {
   const own = valueAt(text, ['clusters', cluster, 'policy']);
@@ -49,10 +49,10 @@ export function readPolicy(text: string, cluster: string): WrittenPolicy {
 }
 
 /**
- * A configuration's text with another policy of a cluster. Only what differs is touched; comments and layout of the
- * rest stay.
+ * Returns the text of a configuration with a cluster's policy changed. It edits only fields that differ, and keeps all
+ * other comments and formatting.
  *
- * @param edited all that the cluster says itself of these fields; what is left out is taken out
+ * @param edited all editable fields that the cluster sets; the others are removed
  */
 export function editPolicy(text: string, cluster: string, edited: EditedPolicy): string {
   const path = ['clusters', cluster, 'policy'];
@@ -83,7 +83,7 @@ export function editedFields(policy: EditedPolicy): EditedPolicy {
 
 type Schedules = NonNullable<PolicyConfig['schedules']>;
 
-/** Rows that stay are left as they are, with what is written beside them. */
+/** Edits the schedules row by row, so that unchanged rows keep their comments. */
 function editSchedules(text: string, path: JSONPath, before: Schedules, after: Schedules): string {
   let result = text;
   const rows = [...before];
@@ -112,7 +112,7 @@ function editFields(text: string, path: JSONPath, before: object, after: object)
   );
 }
 
-/** Where the field that applies to a cluster starts in the text; where the cluster starts if the field is not set. */
+/** Returns the offset of the field that applies to a cluster, or that of the cluster if the field is not set. */
 export function offsetOf(text: string, cluster: string, field: string): number {
   const tree = parseTree(text);
   const names = field.split('.');

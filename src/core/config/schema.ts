@@ -68,7 +68,7 @@ const address = z
   })
   .describe('s3://BUCKET/PREFIX, rclone:REMOTE:PATH or a folder. Do not put secrets into it.');
 
-/** Where copies of the backups go. */
+/** The copy locations. */
 export const copiesSchema = z
   .array(
     z.union(
@@ -90,7 +90,7 @@ export const copiesSchema = z
 
 const copies = copiesSchema.optional();
 
-/** @param host what `host` may be, where the system can be had elsewhere than here */
+/** @param host the schema of `host`, if the cluster type can be rehearsed on another machine */
 function drillSchema(host: SystemDefinition['scratchHost']) {
   return z
     .strictObject({
@@ -114,7 +114,7 @@ const commonFields = {
 
 const schemas = new WeakMap<SystemDefinition, ReturnType<typeof newClusterSchema>>();
 
-/** The fields of one cluster's entry, by its system. Made once: it takes longer than to read an entry by it. */
+/** Returns the schema of a cluster's entry. It is cached, because building it takes longer than parsing an entry. */
 export function clusterSchema(system: SystemDefinition) {
   const schema = schemas.get(system) ?? newClusterSchema(system);
   schemas.set(system, schema);

@@ -1,6 +1,6 @@
 import type * as z from 'zod';
 
-/** What is wrong with a value, and where in it. */
+/** A problem of a value, with the path of the field. */
 export interface SchemaProblem {
   path: (string | number)[];
   message: string;
@@ -10,9 +10,9 @@ type Issue = z.core.$ZodIssue;
 type Schema = z.core.$ZodType;
 
 /**
- * What a schema says against a value, in words for the person who wrote it. No value is repeated: it may be a secret.
+ * Turns schema issues into messages for users. The messages never repeat a value, because it may be a secret.
  *
- * @param value what was read
+ * @param value the value that was parsed
  */
 export function schemaProblems(
   { issues }: { issues: readonly Issue[] },
@@ -49,7 +49,7 @@ function problemsOf(
 
 const ended = (text: string): string => (/[.?!]$/.test(text) ? text : `${text}.`);
 
-/** What the schema says itself, or else our words in place of the library's. */
+/** Returns the schema's custom message, or our replacement for the library's default message. */
 function inWords(issue: Issue, found: unknown): string {
   if (issue.code === 'invalid_type') return wrongKind(issue.expected, found);
   if (!/^(Invalid|Too) /.test(issue.message)) return issue.message;
@@ -73,7 +73,7 @@ function inWords(issue: Issue, found: unknown): string {
   }
 }
 
-/** Of several forms the one that was meant: its fields are there, and something in them is wrong. */
+/** Whether this union member is the intended one: its fields exist, but one of them is invalid. */
 function isMeant(errors: readonly Issue[], found: unknown): boolean {
   return errors.every(
     ({ path, code }) =>
@@ -83,8 +83,8 @@ function isMeant(errors: readonly Issue[], found: unknown): boolean {
 }
 
 /**
- * @param known the names of all forms that the object may have; what several forms have is there several times
- * @param there the names that it has
+ * @param allowed the field names of all union members; a name that several members share appears several times
+ * @param present the object's field names
  */
 function unknownField(key: string, known: readonly string[], there: readonly string[]): string {
   if (known.includes(key)) {
@@ -125,7 +125,7 @@ function valueAt(value: unknown, path: readonly PropertyKey[]): unknown {
   );
 }
 
-/** The names that an object may have at a path of a schema. */
+/** Returns the field names that a schema allows at a path. */
 function fieldsAt(schema: Schema, path: readonly (string | number)[]): string[] {
   const { def } = schema._zod as unknown as { def: Definition };
   const inner = def.innerType ?? def.in;
@@ -137,7 +137,7 @@ function fieldsAt(schema: Schema, path: readonly (string | number)[]): string[] 
   return next === undefined ? [] : fieldsAt(next, rest);
 }
 
-/** Of a schema's parts those that lead on. */
+/** The members of a Zod definition that contain nested schemas. */
 interface Definition {
   innerType?: Schema;
   in?: Schema;
@@ -147,7 +147,7 @@ interface Definition {
   valueType?: Schema;
 }
 
-/** The name that was probably meant: the same in other letters, or up to a third of them mistyped. */
+/** Returns the most similar name. Case is ignored, and up to a third of the letters may be mistyped. */
 export function nearest(written: string, known: readonly string[]): string | undefined {
   const plain = (name: string) => name.toLowerCase().replace(/[^a-z0-9]/g, '');
   const most = Math.max(1, Math.floor(written.length / 3));
@@ -158,7 +158,7 @@ export function nearest(written: string, known: readonly string[]): string | und
   return best?.name;
 }
 
-/** How many letters have to be put in, taken out or changed (Levenshtein). */
+/** The Levenshtein distance. */
 function distance(a: string, b: string): number {
   if (Math.abs(a.length - b.length) > Math.min(a.length, b.length)) return Infinity;
   let row = Array.from({ length: b.length + 1 }, (_, index) => index);

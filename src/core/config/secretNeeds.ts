@@ -50,8 +50,8 @@ export function secretNeeds(cluster: ClusterConfig, system: SystemDefinition): S
 }
 
 /**
- * The secret addresses of a policy's hooks. They are apart from the other secrets: no backup waits for one of them, and
- * nobody is asked for one who makes a backup by hand.
+ * Returns the secret addresses of a policy's webhooks. They are separate from the other secrets, so that no backup
+ * waits for them and a manual backup never prompts for them.
  */
 export function webhookNeeds({ name, policy }: Pick<ClusterConfig, 'name' | 'policy'>) {
   return HOOK_LISTS.flatMap((list) =>
@@ -62,7 +62,7 @@ export function webhookNeeds({ name, policy }: Pick<ClusterConfig, 'name' | 'pol
   );
 }
 
-/** What has to be looked up before a hook can be told; undefined for a command and for a plain address. */
+/** Returns the secret that a hook needs, or undefined for a command or a plain address. */
 export function webhookNeed(hook: Hook, field: string, cluster: string): SecretNeed | undefined {
   if (!('webhook' in hook) || typeof hook.webhook === 'string') return undefined;
   return {

@@ -9,16 +9,16 @@ export interface SecretNeed {
   reference: SecretReference;
   /** What the secret may be used for: the address it is sent to, or `encryption`. */
   binding: string;
-  /** For the person: "ACL token of cluster prod at https://…". */
+  /** For prompts: "ACL token of cluster prod at https://…". */
   title: string;
-  /** For a passphrase: whose backups it opens, if it is the known one. */
+  /** For a passphrase: the cluster whose backups the correct passphrase opens. */
   opens?: { vault: string; cluster: string };
 }
 
 /** The lists of hooks that a policy may have. */
 export const HOOK_LISTS = ['before', 'after', 'notices'] as const;
 
-/** The names of all environment variables that entries refer to, wherever in them. */
+/** Returns the names of all environment variables that the entries refer to, at any depth. */
 export function namedVariables(entries: unknown): Set<string> {
   const found = new Set<string>();
   const look = (value: unknown): void => {
@@ -32,21 +32,20 @@ export function namedVariables(entries: unknown): Set<string> {
   return found;
 }
 
-/** A passphrase is sent nowhere; this keeps one from being used as a token. */
+/** A passphrase is never sent anywhere. This binding prevents its use as a token. */
 export const ENCRYPTION_BINDING = 'encryption';
 
 /** The secret is the address itself. */
 export const WEBHOOK_BINDING = 'webhook';
 
-/** Looks secrets up. */
 export interface SecretLookup {
-  /** Undefined: there is none, and the person did not give one. */
+  /** Returns undefined if the secret is not stored and the user did not enter it. */
   (need: SecretNeed): Promise<string | undefined>;
-  /** What a passphrase was before; it still opens old backups. Nobody is asked. */
+  /** Returns the previous passphrases, which still open old backups. Never prompts. */
   former?(need: SecretNeed): Promise<string[]>;
 }
 
-/** Where a secret comes from. The configuration file never holds the secret itself. */
+/** Where a secret comes from. The configuration file never contains the secret itself. */
 export const secretReferenceSchema = z
   .union(
     [
@@ -83,24 +82,24 @@ export function secretVariable(name: string): string {
   return `CLUSTER_BACKUP_SECRET_${name.toUpperCase().replace(/[^A-Z0-9]/g, '_')}`;
 }
 
-/** The environment variable with what a secret was before, one a line. */
+/** Returns the name of the environment variable that has a secret's previous values, one per line. */
 export function formerVariable(variable: string): string {
   return `${variable}_FORMER`;
 }
 
-/** A secret as it came from a file, a variable or a keyboard. */
+/** A secret that was read from a file, a variable or the keyboard. */
 export interface SecretText {
   value: string;
-  /** As versions up to 0.1 read it, where that is something else: what they encrypted opens with it. */
+  /** The value as versions up to 0.1 read it, if different. It opens the backups that they encrypted. */
   before?: string;
-  /** Why it can't be used: what would be sent or encrypted with is not what the person sees. */
+  /** Why the secret can't be used: its value differs from what the user sees. */
   problem?: string;
 }
 
 /**
- * The one way in which secrets are read: passphrases, tokens and keys. As restic does it: of a file the byte-order mark,
- * UTF-16 and the blanks around it go (restic `internal/textfile/read.go`, and `TrimSpace` for its password file). Blanks
- * of a variable are meant; what `$(cat file)` leaves of a file of Windows is not.
+ * Reads any passphrase, token or key. Like restic, it decodes a file's UTF-16 and removes the byte-order mark and
+ * surrounding white space (restic `internal/textfile/read.go`, and `TrimSpace` for its password file). A variable keeps
+ * its spaces, but loses what `$(cat file)` leaves of a Windows file.
  *
  * @param raw the bytes of a file, or the text of a variable
  */
@@ -122,10 +121,10 @@ export function readSecret(raw: string | Uint8Array): SecretText {
   };
 }
 
-/** What no secret holds, and what a terminal or an editor does not show; undefined where there is none. */
+/** Returns a problem if the secret is badly encoded, or has a character that terminals and editors don't show. */
 export function secretProblem(value: string): string | undefined {
   if (value.includes('\ufffd')) return 'is neither UTF-8 nor UTF-16';
-  // Keys have several lines.
+  // Line breaks are allowed, because keys have several lines.
   // eslint-disable-next-line no-control-regex -- They are what is looked for.
   const [hidden] = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f\u200b\u2060\ufeff]/.exec(value) ?? [];
   if (hidden === undefined) return undefined;

@@ -1,11 +1,11 @@
 import { createScanner, parseTree, printParseErrorCode } from 'jsonc-parser';
 import type { JSONPath, Node, ParseError } from 'jsonc-parser';
 
-/** How a text file is encoded; what is written back keeps it. */
+/** The encoding of a text file, which is kept when the file is written back. */
 export type TextEncoding = 'utf8' | 'utf8bom' | 'utf16le' | 'utf16be';
 
 export interface DecodedText {
-  /** Without a byte-order mark. U+FFFD stands where the bytes are neither UTF-8 nor UTF-16. */
+  /** Has no byte-order mark. Bytes that are neither UTF-8 nor UTF-16 become U+FFFD. */
   text: string;
   encoding: TextEncoding;
 }
@@ -13,8 +13,8 @@ export interface DecodedText {
 const MARK = '\ufeff';
 
 /**
- * The text of a file as editors and shells save it, those of Windows included: UTF-8 with or without a byte-order mark,
- * and UTF-16, which Windows PowerShell writes by default (`>` and `Out-File`).
+ * Decodes UTF-8 with or without a byte-order mark, and UTF-16, which Windows PowerShell writes by default (`>` and
+ * `Out-File`).
  */
 export function decodeText(bytes: Uint8Array): DecodedText {
   const encoding = encodingOf(bytes);
@@ -28,7 +28,7 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   return { text: text.startsWith(MARK) ? text.slice(1) : text, encoding };
 }
 
-/** The bytes of a text in the encoding that its file had. */
+/** Encodes a text in the original encoding of its file. */
 export function encodeText({ text, encoding }: DecodedText): Buffer {
   if (encoding === 'utf8') return Buffer.from(text);
   if (encoding === 'utf8bom') return Buffer.from(MARK + text);
@@ -39,7 +39,7 @@ export function encodeText({ text, encoding }: DecodedText): Buffer {
 function encodingOf([a, b, c]: Uint8Array): TextEncoding {
   if (a === 0xef && b === 0xbb && c === 0xbf) return 'utf8bom';
   if (b === undefined) return 'utf8';
-  // No text begins with U+0000, so one zero among the first two bytes is half a character.
+  // No text starts with U+0000, so a single zero in the first two bytes is half of a UTF-16 character.
   if ((a === 0xff && b === 0xfe) || (a !== 0 && b === 0)) return 'utf16le';
   if ((a === 0xfe && b === 0xff) || (a === 0 && b !== 0)) return 'utf16be';
   return 'utf8';
@@ -49,32 +49,32 @@ function swapped(bytes: Buffer): Buffer {
   return Buffer.from(bytes.subarray(0, bytes.length & ~1)).swap16();
 }
 
-/** The most that a configuration may have: some ten thousand clusters. */
+/** Enough for some ten thousand clusters. */
 export const MOST_BYTES = 8 * 1024 * 1024;
-/** A policy's hook is seven levels deep. */
+/** The deepest valid value, a policy's hook, has seven levels. */
 const MOST_LEVELS = 50;
 
-/** Something to say of a place in the text. */
+/** A problem at a position in the text. */
 export interface TextProblem {
   /** Zero-based. */
   offset: number;
   message: string;
 }
 
-/** A member that an object has more than once. */
+/** A field that appears more than once in an object. */
 export interface Doubled {
   path: JSONPath;
-  /** The values, in their order; the last one counts. */
+  /** In file order. The last one wins. */
   values: readonly Node[];
 }
 
 export interface JsonText {
-  /** Undefined for an empty text, and for one that is too deep to be read. */
+  /** Undefined if the text is empty or nested too deeply. */
   tree: Node | undefined;
   problems: TextProblem[];
 }
 
-/** Reads JSON with comments and trailing commas; what is wrong is said in words. */
+/** Parses JSON with comments and trailing commas, and describes syntax errors for users. */
 export function readJson(text: string): JsonText {
   const deep = tooDeep(text);
   if (deep !== undefined) {
@@ -83,7 +83,7 @@ export function readJson(text: string): JsonText {
   }
   const errors: ParseError[] = [];
   const tree = parseTree(text, errors, { allowTrailingComma: true, allowEmptyContent: true });
-  // What follows the first mistake of a line is mostly a consequence of it.
+  // Report only the first error of a line, because the others usually follow from it.
   const lineOf = lineCounter(text);
   const told = new Set<number>();
   const problems: TextProblem[] = [];
@@ -97,7 +97,7 @@ export function readJson(text: string): JsonText {
   return { tree, problems };
 }
 
-/** @param sign what stands at the place */
+/** @param character the character at the position of the error */
 function wordsOf(code: string, sign: string): string {
   if (code === 'InvalidSymbol') {
     if (/[“”„‟«»]/.test(sign)) return 'typographic quotes; write "straight" ones';
@@ -112,7 +112,7 @@ function wordsOf(code: string, sign: string): string {
   return WORDS[code] ?? code;
 }
 
-/** By the library's names. */
+/** Messages by the error names of jsonc-parser. */
 const WORDS: Readonly<Record<string, string>> = {
   InvalidSymbol: 'unexpected word or character; text needs "quotes"',
   PropertyNameExpected: 'the name of a field is missing here, in "quotes"',
@@ -129,7 +129,7 @@ const WORDS: Readonly<Record<string, string>> = {
   InvalidCharacter: 'a text contains a tab or another control character',
 };
 
-/** Where the text goes deeper than a reader that calls itself can follow. */
+/** Returns the offset at which the nesting gets too deep for a recursive parser. */
 function tooDeep(text: string): number | undefined {
   const scanner = createScanner(text, true);
   let level = 0;
@@ -162,7 +162,7 @@ function membersOf(node: Node): Map<string, Node[]> {
   return members;
 }
 
-/** The node at a path; where a member is doubled, the one that counts. */
+/** Returns the node at a path. Of duplicate fields, the last one wins. */
 export function nodeAt(tree: Node, path: JSONPath): Node | undefined {
   let node: Node | undefined = tree;
   for (const part of path) {
@@ -173,7 +173,7 @@ export function nodeAt(tree: Node, path: JSONPath): Node | undefined {
   return node;
 }
 
-/** Every member that stands more than once in its object. */
+/** Returns every field that appears more than once in its object. */
 export function doubledMembers(tree: Node): Doubled[] {
   const found: Doubled[] = [];
   const look = (node: Node, path: JSONPath): void => {
@@ -189,7 +189,7 @@ export function doubledMembers(tree: Node): Doubled[] {
   return found;
 }
 
-/** Lines of offsets, one-based; the text is gone through once. */
+/** Returns a function that gives the one-based line of an offset. The text is scanned only once. */
 export function lineCounter(text: string): (offset: number) => number {
   const starts = [0];
   for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) starts.push(at + 1);

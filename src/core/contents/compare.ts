@@ -3,7 +3,7 @@ import type { Contents, ContentsQuery, Thing } from '../ports';
 import { comparePaths } from './pathIndex';
 import type { Differences, DifferenceCounts } from '../model';
 
-/** A thing that is not in both trees, or not the same in both. */
+/** An object that is in only one of two trees, or differs between them. */
 export interface Difference {
   change: 'added' | 'removed' | 'changed';
   path: string;
@@ -11,10 +11,10 @@ export interface Difference {
 }
 
 /**
- * What is other in `after` than in `before`, in the order of the paths. Both are gone along once, side by side: it takes
- * no memory but for what is found. `next` goes on behind the limit.
+ * Returns the differences from `before` to `after`, in path order. Both trees are walked once, side by side, so only
+ * the result takes memory. `next` continues after the limit.
  *
- * @returns `notCompared`: how many things only one of the two has, because the other is a partial backup
+ * @returns `notCompared`: how many objects are in only one tree because the other is a partial backup
  */
 export async function compare(
   before: Contents,
@@ -59,7 +59,7 @@ async function* differencesFrom(
   }
 }
 
-/** The same, counted by kind. */
+/** Compares two trees, and counts the differences by kind. */
 export async function countDifferences(
   before: Contents,
   after: Contents,
@@ -70,7 +70,6 @@ export async function countDifferences(
   return inOrder(counts);
 }
 
-/** How many of each kind, by name of the kind. */
 export function countByKind(differences: readonly Difference[]): DifferenceCounts {
   const counts = new Map<string, Differences>();
   for (const one of differences) count(counts, one);
@@ -87,7 +86,7 @@ function inOrder(kinds: ReadonlyMap<string, Differences>): DifferenceCounts {
   return Object.fromEntries([...kinds].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** All kinds together. */
+/** Adds up the counts of all kinds. */
 export function total(kinds: DifferenceCounts): Differences {
   const all = { added: 0, removed: 0, changed: 0 };
   for (const { added, removed, changed } of Object.values(kinds)) {

@@ -1,23 +1,23 @@
 import { errorTable } from '../errors';
 import type { ClusterBackupError } from '../errors';
 
-/** Looking inside a backup or a cluster. */
+/** Viewing the contents of a backup or a cluster. */
 export const contentsErrors = errorTable('contents', {
-  /** Nothing has that path. */
+  /** There is no object with that path. */
   notThere: { category: 'usage', next: 'List the folder above it, and choose one of its entries.' },
   /** A file of a volume, or a record of a snapshot, is too large to be shown. */
   tooLarge: {
     category: 'refused',
     next: 'Extract it by hand. The documentation of the archive format explains how.',
   },
-  /** What is unpacked to look inside finds no room, or its folder can't be written. */
+  /** There is no space for the temporary file that is needed to view the contents, or its folder can't be written. */
   noScratch: {
     category: 'failed',
     next: 'Free up space on that disk, or set CLUSTER_BACKUP_HOME to a folder on another disk.',
   },
 });
 
-/** @param path as it was asked for */
+/** @param path as the user gave it */
 export function notThere(path: string): ClusterBackupError {
   return contentsErrors.notThere({
     message: `The backup does not contain ${JSON.stringify(path)}.`,

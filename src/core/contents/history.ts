@@ -1,36 +1,36 @@
 import type { Content, Thing } from '../ports';
 
-/** What a backup says of one thing. */
+/** The state of one object in one backup. */
 export interface Look {
-  /** Id of the backup. */
+  /** The ID of the backup. */
   id: string;
-  /** When it was made, ISO 8601. */
+  /** When the backup was made, in ISO 8601. */
   created: string;
-  /** All of the cluster is in it: what it lacks was not there. */
+  /** The backup covers the whole cluster, so an object that it lacks did not exist. */
   isWhole: boolean;
   thing: Pick<Thing, 'kind' | 'size' | 'fingerprint'> | undefined;
 }
 
-/** A state of a thing, from the backup on in which it was first seen. */
+/** A version of an object, with the first backup that contains it. */
 export interface Version {
   change: 'added' | 'changed' | 'removed';
   id: string;
   created: string;
-  /** The last backup without it: the change came after that one. Left out for the state in the oldest. */
+  /** The last backup before the change. Absent for the version in the oldest backup. */
   after?: { id: string; created: string };
-  /** Of what was not removed. */
+  /** Absent if the object was removed. */
   kind?: string;
   size?: number;
-  /** With its secrets masked; left out where nobody asked, and of what is too long to be read as a text. */
+  /** Secrets are masked. Absent if it was not requested, or is too long to show as text. */
   content?: Content;
 }
 
-/** Puts a thing's history together, one backup after the other, the oldest first. */
+/** Builds the history of an object from its backups, which are added oldest first. */
 export class History {
   readonly versions: Version[] = [];
   #last: Look | undefined;
 
-  /** @returns the version that begins with this backup */
+  /** @returns the version that starts with this backup, if the object has changed */
   add(look: Look): Version | undefined {
     const { id, created, isWhole, thing } = look;
     if (thing === undefined && !isWhole) return undefined;

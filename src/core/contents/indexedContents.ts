@@ -11,23 +11,23 @@ import type {
 import type { PathIndex, Place } from './pathIndex';
 
 const SLASH = 0x2f;
-/** Things between two turns of the event loop, so that a walk can be stopped. */
+/** A walk yields to the event loop after this many objects, so that it can be cancelled. */
 const AT_ONCE = 2000;
 
-/** A thing or a folder as the index has it. */
+/** An object or a folder in the index. */
 interface Line {
-  /** Where it begins. */
+  /** The position of its first path in the index. */
   rank: number;
-  /** Where the folder's name ends; below 0 for a thing. */
+  /** The offset of the slash that ends the folder's name. Negative for an object. */
   slash: number;
   things: number;
   size: number;
 }
 
 /**
- * The tree over an index of paths.
+ * Presents an index of paths as a tree.
  *
- * @param thing what lies at a place
+ * @param loadObject returns the object at a location
  */
 export function indexedContents(
   index: PathIndex,
@@ -35,7 +35,7 @@ export function indexedContents(
 ): Contents {
   const below = (folder: string) => index.from(Buffer.from(folder)).startsWith(Buffer.from(folder));
 
-  /** What lies right in a folder, in order: only where it is, since there may be many. */
+  /** Returns the direct children of a folder, in order. Only their positions are read, because there may be many. */
   const linesOf = (prefix: Buffer, from: Buffer, most: number): Line[] => {
     const lines: Line[] = [];
     let cursor = index.from(from);
@@ -58,7 +58,7 @@ export function indexedContents(
     return thing(cursor.text(), cursor.place);
   };
 
-  /** Equal ones stay in the order of their paths. */
+  /** Equal entries stay in path order. */
   const sorted = (lines: Line[], { by, descending }: ContentsSort): Line[] => {
     if (by === 'name') return descending ? lines.reverse() : lines;
     const sign = descending ? -1 : 1;

@@ -1,6 +1,6 @@
 import { applyEdits, format } from 'jsonc-parser';
 
-/** A value as a person reads it. */
+/** A value, formatted for display. */
 export interface LaidOut {
   form: 'json' | 'text' | 'binary';
   text: string;
@@ -8,7 +8,7 @@ export interface LaidOut {
 
 const ROW = 16;
 
-/** JSON is indented, with its numbers as they are; text stays as it is; all else becomes rows of bytes. */
+/** Indents JSON without changing its numbers, leaves text unchanged, and shows anything else as a hex dump. */
 export function layOut(bytes: Buffer): LaidOut {
   const text = bytes.toString('utf8');
   // eslint-disable-next-line no-control-regex -- that is what tells binary from text
@@ -20,7 +20,7 @@ export function layOut(bytes: Buffer): LaidOut {
   return { form: 'json', text: applyEdits(text, format(text, undefined, options)) };
 }
 
-/** Objects and lists only: a number or a word is read as it is. */
+/** Only objects and arrays count. A number or a word is shown as text. */
 function isJson(text: string): boolean {
   if (!/^\s*[[{]/.test(text)) return false;
   try {

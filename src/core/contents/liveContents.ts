@@ -4,10 +4,10 @@ import type { Contents, RunContext, Scratch } from '../ports';
 import { openReader } from './openReader';
 
 /**
- * What a cluster holds now, by a backup taken on the spot that goes nowhere but into the scratch.
+ * Returns the current contents of a cluster, read from a temporary backup that is not stored in the vault.
  *
- * @param scratch opens one more, as long as the contents are asked
- * @throws `core.unsupported`, and as a backup does
+ * @param openTempFile opens a temporary file, which must stay open while the contents are used
+ * @throws `core.unsupported`, and the errors of a backup
  */
 export async function liveContents(
   { adapter, definition, format }: Pick<ClusterParts, 'adapter' | 'definition' | 'format'>,

@@ -14,31 +14,34 @@ import { indexedContents } from './indexedContents';
 import { PathIndex } from './pathIndex';
 import type { Place } from './pathIndex';
 
-/** Longer files are neither shown nor searched. */
+/** Larger files are neither shown nor searched. */
 export const MOST_BYTES = 256 * 1024 ** 2;
-/** What is handed on of a file at once. */
+/** The size of the blocks in which a file is streamed. */
 const BLOCK = 1024 ** 2;
-/** Bytes before each note that tell its length. */
+/** The size of the length field before each record. */
 const HEAD = 4;
 
-/** A thing as it is noted: with its content, or with the place where that lies in the backup. */
+/** The record of an object: either its content, or the position of the content in the backup. */
 export interface Note {
   kind: string;
   /** Bytes. */
   size: number;
-  /** As in `Thing`. */
+  /** See `ContentsObject`. */
   fingerprint: string;
   facts: Content['facts'];
   text?: string;
-  /** The text without its secrets, where it has some. */
+  /** The text with its secrets masked, if it has any. */
   masked?: string;
-  /** For who reads it from the backup. */
+  /** The position of the content in the backup. */
   at?: number;
-  /** Path of the file that this is another name of: it has the content. */
+  /** For a hard link: the path of the file that has the content. */
   sameAs?: string;
 }
 
-/** A text as a thing. @param masked the same without its secrets */
+/**
+ * Creates the record of a text object.
+ * @param masked the text with its secrets masked
+ */
 export function textNote(kind: string, text: string, masked: string): Note {
   return {
     kind,
@@ -50,16 +53,22 @@ export function textNote(kind: string, text: string, masked: string): Note {
   };
 }
 
-/** Where the bytes of a file lie that fill a buffer. @param from their place, counted as `Note.at` is */
+/**
+ * Returns the ranges of the backup that fill a buffer with a file's bytes.
+ * @param from counted like `ObjectRecord.at`
+ */
 type Where = (path: string, from: number, into: Buffer) => Stretch[];
 
-/** Keeps notes of things in the scratch: for backups whose things are small, or lie there as they are. */
+/**
+ * Stores the records of objects in a temporary file. For backups whose objects are small, or can be read directly from
+ * the backup.
+ */
 export class Notes {
   private readonly index = new PathIndex();
   private offset = 0;
-  /** Bytes of what has no text. */
+  /** The total size of the objects without text. */
   private fileBytes = 0;
-  /** Where the notes of further names of files begin. */
+  /** The offsets of the records of hard links. */
   private readonly furtherNames: number[] = [];
 
   constructor(private readonly scratch: Scratch) {}
@@ -79,8 +88,8 @@ export class Notes {
   }
 
   /**
-   * @param read gives the bytes of what has no text
-   * @param where they are; left out where `Note.at` is their place in the backup
+   * @param read reads the bytes of objects without text
+   * @param locate not needed if `ObjectRecord.at` is the position in the backup
    */
   contents(read: PlainBytes, where: Where = (_, from, into) => [{ from, into }]): Contents {
     const index = this.index.finish();
@@ -107,7 +116,7 @@ export class Notes {
     return this.note(offset, HEAD + this.scratch.read(offset, HEAD).readUInt32LE());
   }
 
-  /** Gives a further name of a file what the file has. */
+  /** Resolves a hard link to the content of its file. */
   private withContent(index: PathIndex, note: Note): Note {
     const place = placeOf(index, note.sameAs);
     if (place === undefined) return note;
@@ -174,7 +183,7 @@ function thingOf(path: string, note: Note, read: PlainBytes, where: Where): Thin
       for (let from = 0; from < size; from += BLOCK) {
         const into = block.subarray(0, Math.min(BLOCK, size - from));
         yield* where(path, (at ?? 0) + from, into);
-        // It is full when this goes on.
+        // The buffer is full when the generator resumes.
         await take(into);
       }
     }
@@ -208,10 +217,10 @@ function thingOf(path: string, note: Note, read: PlainBytes, where: Where): Thin
   };
 }
 
-/** Stands in the first and in the last line of every private key. */
+/** Appears in the first and the last line of every private key. */
 export const KEY_MARK = 'PRIVATE KEY-----';
 
-/** The same bytes where no private key stands in them. */
+/** Masks private keys. Returns the same buffer if there are none. */
 function withoutKeys(bytes: Buffer): Buffer {
   if (!bytes.includes(KEY_MARK)) return bytes;
   const key = /(-----BEGIN [A-Z ]*PRIVATE KEY-----)[\s\S]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g;

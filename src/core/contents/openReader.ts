@@ -1,7 +1,7 @@
 import { coreErrors } from '../errors';
 import type { ContentsReader, PlainBytes, Scratch, SnapshotFormat } from '../ports';
 
-/** @throws `core.unsupported` where one can't look into such a backup */
+/** @throws `core.unsupported` if the contents of this format can't be listed */
 export function openReader(
   format: SnapshotFormat,
   scratch: Scratch,

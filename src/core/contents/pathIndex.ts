@@ -1,39 +1,38 @@
-/** Paths between two that are written out: what a search reads through at most. */
+/** Each block starts with a full path, so a search decodes at most this many paths. */
 const BLOCK = 32;
 
-/** Where a thing lies in whatever holds it. */
+/** The position of an object in the file or buffer that stores it. */
 export interface Place {
   offset: number;
   length: number;
-  /** Bytes that it counts for; `length` when left out. */
+  /** The size to show and to add up, in bytes. Default: `length`. */
   size?: number;
 }
 
 interface Late extends Place {
-  /** A character a byte. */
+  /** One character per byte (latin1). */
   path: string;
 }
 
 /**
- * Paths in the order of their bytes, and where each thing lies. Each is kept as what it adds to the one before, in one
- * buffer: some 20 bytes a path, however long they are. Those that come in order cost no more than that; the others are
- * sorted in at the end.
+ * Paths in byte order, each with the location of its object. A path is stored as its difference from the previous one,
+ * in a single buffer: about 20 bytes per path, however long it is. Paths that are added out of order take more memory,
+ * and are merged in by `finish`.
  */
 export class PathIndex {
-  /** How many there are. */
   count = 0;
   private bytes = Buffer.allocUnsafe(1 << 16);
   private used = 0;
-  /** Where each block begins. */
+  /** The offset of each block. */
   private readonly blocks: number[] = [];
-  /** What all before each block count for. */
+  /** The total size of all objects before each block. */
   private readonly sums: number[] = [];
   private sum = 0;
   private last = Buffer.alloc(0);
   private lastLength = 0;
   private late: Late[] = [];
 
-  /** Takes `path[0, length)`. Of two that are the same the later one counts, as it does for who restores them. */
+  /** Adds `path[0, length)`. Of two equal paths the later one wins, as in a restore. */
   add(path: Buffer, length: number, place: Place): void {
     const { last, lastLength } = this;
     let shared = 0;
@@ -66,7 +65,7 @@ export class PathIndex {
     this.count++;
   }
 
-  /** All are there: the index as it is read from. */
+  /** Returns the index to read from, after all paths were added. */
   finish(): PathIndex {
     if (this.late.length === 0) return this;
     const sorted = this.late.sort((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0));
@@ -91,7 +90,7 @@ export class PathIndex {
     return whole;
   }
 
-  /** Stands at the first path that is not before this one. */
+  /** Returns a cursor at the first path that is not before this one. */
   from(path: Buffer): Cursor {
     let low = 0;
     let high = this.blocks.length;
@@ -105,7 +104,7 @@ export class PathIndex {
     return cursor;
   }
 
-  /** Stands at the path that has so many before it. */
+  /** Returns a cursor at the path with this zero-based position. */
   at(rank: number): Cursor {
     const cursor = this.cursor(Math.floor(rank / BLOCK));
     while (cursor.rank < rank) cursor.next();
@@ -127,7 +126,7 @@ export class PathIndex {
     }
   }
 
-  /** Seven bits a byte, the lowest first. */
+  /** Writes a varint: seven bits per byte, the lowest first. */
   private number(value: number): void {
     let rest = value;
     for (; rest >= 0x80; rest = Math.floor(rest / 0x80))
@@ -136,14 +135,17 @@ export class PathIndex {
   }
 }
 
-/** Goes along the paths of an index. */
+/** Iterates over the paths of an index. */
 export class Cursor {
-  /** Holds `length` bytes of the path; written over by `next`. */
+  /** The first `length` bytes are the path. `next` overwrites them. */
   path = Buffer.allocUnsafe(256);
   length = 0;
   place: Required<Place> = { offset: 0, length: 0, size: 0 };
 
-  /** @param rank paths before it @param sum what these count for */
+  /**
+   * @param rank the number of paths before this one
+   * @param sum the total size of their objects
+   */
   constructor(
     private readonly bytes: Buffer,
     private at: number,
@@ -154,7 +156,7 @@ export class Cursor {
     this.read();
   }
 
-  /** False behind the last. */
+  /** False after the last path. */
   get isThere(): boolean {
     return this.rank < this.count;
   }
@@ -165,7 +167,7 @@ export class Cursor {
     this.read();
   }
 
-  /** Below 0 where this path comes before that one. */
+  /** Returns a negative number if the cursor's path comes before the given one. */
   compare(path: Buffer): number {
     return this.path.compare(path, 0, path.length, 0, this.length);
   }
@@ -201,7 +203,7 @@ export class Cursor {
   }
 }
 
-/** Two paths in the order of the index. */
+/** Compares two paths in the order of the index. */
 export function comparePaths(a: string, b: string): number {
   return a === b ? 0 : Buffer.compare(Buffer.from(a), Buffer.from(b));
 }

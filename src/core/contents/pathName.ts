@@ -1,11 +1,10 @@
-/** Control characters, those that turn text around, and what looks like an escape. */
+/** Control characters, bidirectional controls, and a `%` that looks like an escape. */
 const UNFIT = /[\p{Cc}\p{Bidi_Control}]|%(?=[0-9A-Fa-f]{2})/gu;
 const UNFIT_BYTE = /[^\x20-\x7e]|%(?=[0-9A-Fa-f]{2})/g;
 
 /**
- * Turns a name of any bytes into a path that can be printed and typed. No two names get the same path. Characters that do
- * not fit are escaped as in a URL. In a part that is not UTF-8, this is everything but ASCII; the folders above it keep
- * their names.
+ * Turns a name of any bytes into a unique path that can be printed and typed. Unsafe characters are escaped as in a
+ * URL. In a part that is not UTF-8, everything but ASCII is escaped; the other parts are not affected.
  */
 export function pathName(name: Buffer): string {
   const text = name.toString('utf8');
@@ -17,7 +16,7 @@ export function pathName(name: Buffer): string {
   return parts.join().replace(UNFIT_BYTE, (byte) => escaped(Buffer.from(byte, 'latin1')));
 }
 
-/** Returns the bytes of the name that `pathName` made this path of. */
+/** Reverses `pathName`. */
 export function pathBytes(path: string): Buffer {
   const parts = path.split(/(%[0-9A-F]{2})/);
   return Buffer.concat(
@@ -25,7 +24,7 @@ export function pathBytes(path: string): Buffer {
   );
 }
 
-/** The same for a name that is no path of its own: `/` is escaped as well. */
+/** Like `pathName`, but for a single part of a path: `/` is escaped too. */
 export function pathPart(name: string): string {
   return pathName(Buffer.from(name)).replaceAll('/', '%2F');
 }

@@ -1,7 +1,7 @@
 import { throwIfCancelled } from '../errors';
 import type { Contents, ContentsQuery } from '../ports';
 
-/** A thing that was found, and by what. */
+/** An object that matches, and whether its path or its value does. */
 export interface Found {
   path: string;
   kind: string;
@@ -9,15 +9,18 @@ export interface Found {
 }
 
 export interface SearchQuery extends ContentsQuery {
-  /** Looks in one of them only. */
+  /** Searches only paths or only values. */
   by?: Found['by'] | undefined;
-  /** Looks below this folder only. */
+  /** Searches only below this folder. */
   below?: string | undefined;
-  /** Looks in what is masked, too. */
+  /** Also searches masked secrets. */
   secrets: boolean;
 }
 
-/** What has a text in its path, whatever the case, or in its value, exactly so; `next` goes on behind the limit. */
+/**
+ * Finds objects with a text in their path (ignoring case) or in their value (exactly). `next` continues after the
+ * limit.
+ */
 export async function search(
   contents: Contents,
   text: string,

@@ -4,20 +4,19 @@ import type { Contents, RunContext, StoredFile, StoredFiles, Stretch, Thing } fr
 import { KEY_MARK, MOST_BYTES } from './notes';
 import type { Found, SearchQuery } from './search';
 
-/** What is read of a file at once. */
 export const FILE_BLOCK = 256 * 1024;
-/** Where a zero byte tells that a file is binary: as far as git looks for one (xdiff-interface.c, buffer_is_binary). */
+/** A zero byte within this many bytes marks a file as binary, as in git (xdiff-interface.c, buffer_is_binary). */
 const TELLING = 8000;
 
-/** How many files were not looked into: they are no text, or longer than `MOST_BYTES`. */
+/** How many files were not searched, because they are binary or larger than `MAX_FILE_BYTES`. */
 export interface FilesLeft {
   binary: number;
   large: number;
 }
 
 /**
- * Looks for a text in the files of a backup, exactly so, in the order in which they lie there: all are read once, in
- * constant memory. What `search` finds by its path is left out. `next` goes on behind the limit.
+ * Searches the files of a backup for an exact text. It reads them once, in stored order and in constant memory. Files
+ * that `searchContents` finds by path are skipped. `next` continues after the limit.
  */
 export async function searchFiles(
   contents: Contents,
@@ -27,14 +26,14 @@ export async function searchFiles(
 ): Promise<{ found: Found[]; next?: string; left: FilesLeft }> {
   const { files } = contents;
   const found = new Map<string, Found>();
-  /** Have a private key, in which the text may stand. */
+  /** Matching files with a private key. The match may be inside the masked key. */
   const doubtful: Thing[] = [];
   const left = { binary: 0, large: 0 };
   if (files === undefined || by === 'path') return { found: [], left };
   const lower = text.toLowerCase();
   const search = new BlockSearch(text);
   let next: string | undefined;
-  /** Of the last file that was read: its further names follow it in the list. */
+  /** The result for the last file that was read. Its hard links follow it in the list. */
   let seen: { holds: boolean | undefined; key: boolean } | undefined;
   function* reading(stored: StoredFiles): Generator<Stretch> {
     let rank = -1;
@@ -68,9 +67,9 @@ export async function searchFiles(
   return { found: [...found.values()], ...defined({ next }), left };
 }
 
-/** Looks for a text in a file that comes block by block: each is seen with the end of the one before. */
+/** Searches a file block by block. Blocks overlap, so that a match can span two of them. */
 class BlockSearch {
-  /** A private key stands in what was seen of the last file. */
+  /** The part of the last file that was read contains a private key. */
   sawKey = false;
   private readonly wanted: Buffer;
   private readonly overlap: number;
@@ -82,14 +81,14 @@ class BlockSearch {
     this.window = Buffer.allocUnsafe(this.overlap + FILE_BLOCK);
   }
 
-  /** Whether the text is there; undefined for a binary file. */
+  /** Returns whether the file contains the text, or undefined if it is binary. */
   *in(file: StoredFile): Generator<Stretch, boolean | undefined> {
     const { window, wanted } = this;
     this.sawKey = false;
     let kept = 0;
     for (let at = 0; at < file.size; at += FILE_BLOCK) {
       const end = kept + Math.min(FILE_BLOCK, file.size - at);
-      // Each buffer is full when this goes on.
+      // Each buffer is full when the generator resumes.
       yield* file.stretches(at, window.subarray(kept, end));
       const seen = window.subarray(0, end);
       if (at === 0 && seen.subarray(0, TELLING).includes(0)) return undefined;

@@ -2,7 +2,7 @@ import { throwIfCancelled } from '../errors';
 import type { Contents, ContentsQuery } from '../ports';
 import { layOut } from './layOut';
 
-/** A thing as it is shown to others: with its text, or its bytes, or where it is too long for that with neither. */
+/** An object for sharing, with its text or its bytes. It has neither if it is too large. */
 export interface SharedThing {
   path: string;
   kind: string;
@@ -10,21 +10,21 @@ export interface SharedThing {
   size: number;
   text?: string;
   base64?: string;
-  /** Secrets were taken out. */
+  /** Secrets were masked. */
   masked?: true;
 }
 
 const MASK = '********';
-/** Whoever names a thing so means to keep it to himself. */
+/** A key with such a name is treated as a secret. */
 const SECRET_NAME = /pass|secret|token|key|credential|private/i;
-/** Longer ones are files, which one copies. */
+/** Larger objects are listed without their content. */
 const MOST_BYTES = 1 << 20;
 
 /**
- * All things below a folder with their texts, so that somebody else may have them: what is a secret, and the value of what
- * is called one, is taken out. `next` goes on behind the limit.
+ * Returns all objects below a folder in a form that can be shared: secrets, and the values of keys named like secrets,
+ * are masked. `next` continues after the limit.
  *
- * @param secrets leaves them in
+ * @param secrets turns masking off
  */
 export async function share(
   contents: Contents,

@@ -20,7 +20,7 @@ export type ActivityKind =
   | 'copy'
   | 'rehearse';
 
-/** One thing that ran or runs. */
+/** An operation in the activity log, running or finished. */
 export interface Activity {
   /** ULID. */
   id: string;
@@ -28,19 +28,19 @@ export interface Activity {
   cluster: string;
   /** For people: which backup, which label. */
   subject?: string;
-  /** `host:pid`, and what it is: editor, command line, agent. */
+  /** `host:pid`, and the kind of process: editor, command line or agent. */
   by: string;
-  /** Folder whose configuration it went by, where that is known: others may have a cluster of that name, too. */
+  /** The folder of the configuration, if known. Other configurations may have a cluster with the same name. */
   from?: string;
-  /** A policy had it done, not a person. */
+  /** Started by a policy, not by a user. */
   scheduled?: boolean;
   started: string;
   finished?: string;
-  /** `interrupted`: it was cut off and nobody wrote an end. */
+  /** `interrupted`: the process ended without recording a result. */
   state: 'running' | 'done' | 'failed' | 'refused' | 'cancelled' | 'interrupted';
-  /** Last progress that was noted. */
+  /** The last recorded progress. */
   progress?: ProgressUpdate;
-  /** Backup that came out of it. */
+  /** The backup that the operation made. */
   backupId?: string;
   error?: Omit<ErrorInfo, 'detail' | 'changes'>;
 }
@@ -49,33 +49,36 @@ export type NewActivity = Pick<
   Activity,
   'kind' | 'cluster' | 'subject' | 'by' | 'from' | 'scheduled'
 > & {
-  /** ULID, where the caller wants to know it beforehand (to cancel by it). */
+  /** A ULID, if the caller needs the ID in advance to cancel the operation. */
   id?: string | undefined;
 };
 
 export interface ActivityWriter {
   readonly id: string;
   log(level: 'debug' | 'info' | 'warn' | 'error', message: string): void;
-  /** Kept at most a few times a second. */
+  /** Saved at most a few times per second. */
   progress(update: ProgressUpdate): void;
   finish(end: Pick<Activity, 'state' | 'error' | 'backupId'>): Promise<void>;
 }
 
-/** A journal of activities, shared by every window and the command line. */
+/** The activity log, shared by all windows and the command line. */
 export interface ActivityStore {
-  /** @throws where nothing can be written down; what was to be recorded goes on all the same */
+  /** @throws if the log can't be written; the operation still runs */
   start(activity: NewActivity): Promise<ActivityWriter>;
   /** Newest first. */
   list(limit?: number): Promise<Activity[]>;
-  /** The whole log of one, as text. */
+  /** Returns the full log of one activity. */
   log(id: string): Promise<string>;
   watch(listener: () => void): { dispose(): void };
 }
 
-/** Reasons why nothing is written down that were told already: once is enough. */
+/** Errors of the activity log that were already reported, so that each appears once. */
 const told = new Set<string>();
 
-/** A journal that can't be written is no reason to leave the work undone. */
+/**
+ * Starts an activity. If the log can't be written, it returns a writer that does nothing, so that the operation still
+ * runs.
+ */
 async function begin(store: ActivityStore, activity: NewActivity, log: Log) {
   try {
     return await store.start(activity);
@@ -94,9 +97,9 @@ async function begin(store: ActivityStore, activity: NewActivity, log: Log) {
 }
 
 /**
- * Runs an operation as an activity: its start, log, progress and end go to the journal, secrets taken out.
+ * Runs an operation and records its start, log, progress and end in the activity log, with secrets masked.
  *
- * @param failure what a result says that is bad news all the same, e.g. damage that was found: the activity ends failed
+ * @param failure returns an error for a result that counts as a failure, e.g. damage that was found
  */
 export async function recorded<T>(
   store: ActivityStore,
@@ -140,7 +143,7 @@ export async function recorded<T>(
     });
     return result;
   } catch (error) {
-    // What became of each change is in the log already.
+    // The result of each change is already in the log.
     const { detail, ...info } = toErrorInfo(error);
     const masked = maskedInfo(info);
     log.error(`${masked.code}: ${masked.message} ${masked.next}`);

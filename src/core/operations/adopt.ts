@@ -7,21 +7,21 @@ import type { StoredSource } from './source';
 import { verifySource } from './verifySource';
 
 export interface AdoptOptions {
-  /** System and format of the cluster the file is adopted for. */
+  /** The system and format of the cluster that the file is imported for. */
   system: string;
   format: SnapshotFormat;
   encryptor: Encryptor;
   cluster: string;
-  /** What the file was before it was written over. */
+  /** The file's manifest from before it was overwritten. */
   former?: Manifest | undefined;
 }
 
 /**
- * Takes a file that was dropped into the vault by hand: reads it once, and writes the manifest beside it.
- * A damaged one is adopted too, marked damaged; an encrypted one stays unverified until it is opened.
+ * Imports a file that was put into the vault by hand: reads it once, and writes a manifest next to it. A damaged file
+ * is imported and marked as damaged. An encrypted file stays unverified until it is decrypted.
  *
- * One that was written over is another backup, which says what it was before. Where it is the same after all, or only
- * damaged now, it stays the backup that it was.
+ * An overwritten file becomes a new backup, with a note about the previous one. If it turns out to be unchanged, or
+ * only damaged, it remains the same backup.
  */
 export async function adoptFile(
   source: StoredSource,
@@ -64,7 +64,7 @@ export async function adoptFile(
     }
     const manifest = {
       ...base,
-      // What its bytes are, whatever it was taken for.
+      // The detected format, which may differ from the expected one.
       format,
       created: identity.time ?? now.toISOString(),
       bytes: stored.bytes,

@@ -22,18 +22,19 @@ import { holding, lockWhereWritable } from './whereWritable';
 import { writePlain, writeSealed } from './writeContent';
 
 export interface BackupOptions extends BackupChoices {
-  /** A person has just entered the passphrase, or says that it is new: it need not open an earlier backup. */
+  /** The user has just entered the passphrase or confirmed that it is new, so it need not open an earlier backup. */
   knownPassphrase?: boolean | undefined;
-  /** Left out: made by hand. */
+  /** Default: manual. */
   origin?: Manifest['origin'] | undefined;
 }
 
 /**
- * Backs a cluster up into its vault: the bytes stream once from the cluster through hash, check and
- * encryption to the disk, and count as a backup only when all of it held. In a `hosted` mode the platform makes and
- * stores the backup, and is followed to its end.
+ * Backs up a cluster into its vault. The bytes stream once from the cluster through hashing, verification and
+ * encryption to the disk, and become a backup only if all steps succeed. In a `hosted` mode, the platform makes and
+ * stores the backup, and this waits for it to finish.
  *
- * @throws `core.badLabel`, `vault.locked`, `config.otherPassphrase`, what the adapter refuses, `snapshot.*` when what arrives is damaged
+ * @throws `core.badLabel`, `vault.locked`, `config.otherPassphrase`, the adapter's errors, `snapshot.*` if the data is
+ *   damaged
  */
 export async function backUp(
   parts: ClusterParts,
@@ -54,7 +55,7 @@ export async function backUp(
   });
 }
 
-/** As `backUp`, for a caller that already holds the cluster's lock. */
+/** Like `backUp`, for a caller that already has the cluster's lock. */
 export async function backUpLocked(
   parts: ClusterParts,
   options: BackupOptions,
@@ -67,7 +68,7 @@ export async function backUpLocked(
   return { backup: await keepFrom(parts, { ...options, mode }, ask, context) };
 }
 
-/** Keeps what `ask` gives in the vault; the caller holds the cluster's lock. */
+/** Stores the stream of `openSource` in the vault. The caller has the cluster's lock. */
 async function keepFrom(
   parts: ClusterParts,
   options: BackupOptions,
@@ -81,13 +82,13 @@ async function keepFrom(
     context.log.warn(`${message} ${next}`);
   }
   context.progress({ phase: 'Asking the cluster' });
-  // While the cluster makes its snapshot, the vault and the encryption are made ready.
+  // Not awaited: the vault and the encryption are prepared while the cluster makes its snapshot.
   const asked = ask();
   if (asked === undefined)
     throw coreErrors.unexpected({ message: 'Nothing was selected for the backup.' });
-  // It may fail before it is read; the reader below is told then.
+  // The stream may fail before it is read. Its reader gets the error later.
   asked.then((source) => source.stream.on('error', () => undefined)).catch(() => undefined);
-  // A stream that is silent would not notice that nobody wants it any more.
+  // A stalled stream would not notice the cancellation.
   const stop = () => void asked.then((source) => source.stream.destroy()).catch(() => undefined);
   context.signal.addEventListener('abort', stop, { once: true });
   try {
@@ -106,7 +107,7 @@ async function keep(
 ): Promise<Backup> {
   const { vault, encryption, definition } = parts;
   const { capabilities, format } = definition;
-  // Only a system that may encrypt by itself has to be waited for to know how it is stored.
+  // Wait for the source only if the system may encrypt the backup itself.
   const sealed = capabilities.seals === true && (await asked).sealed === true;
   const kind = sealed ? 'passphrase' : encryption.kind;
   const writer = await vault.create({
@@ -152,7 +153,7 @@ async function keep(
   }
 }
 
-/** Says beside the chosen parts whether they leave nothing out: a manifest does not know which are usual. */
+/** Sets `whole` if the scope omits nothing, because a manifest does not list the default parts. */
 function scopeTaken(
   scope: BackupScope,
   { capabilities }: SystemDefinition,
@@ -164,7 +165,7 @@ function scopeTaken(
 }
 
 /**
- * Refuses what can't be asked of the system, and returns the request for its adapter.
+ * Validates the choices for the cluster type, and returns the request for its adapter.
  *
  * @throws `core.badLabel`, `core.unsupported`
  */
@@ -192,7 +193,7 @@ export function checkLabel(label = '', system?: SystemDefinition): void {
   throw coreErrors.badLabel({ message: `The label "${label}" can't be used: ${problem}` });
 }
 
-/** Refuses parts that may only be stored encrypted. @throws `core.needsEncryption` */
+/** @throws `core.needsEncryption` if a chosen part requires encryption and the backups are not encrypted */
 function refusePlain({ name, definition, encryption }: ClusterParts, scope?: BackupScope): void {
   if (encryption.kind !== 'none') return;
   const { parts = [] } = definition.capabilities;
@@ -219,7 +220,7 @@ function checkScope({ definition }: ClusterParts, scope: BackupScope | undefined
   });
 }
 
-/** What a backup would do, before it is done: shown and confirmed where something stops meanwhile. */
+/** Returns what a backup would do, so that the user can confirm anything that it stops. */
 export async function planBackup(
   parts: ClusterParts,
   options: BackupChoices,
@@ -230,7 +231,7 @@ export async function planBackup(
   return (await parts.adapter.planBackup?.(request, context)) ?? { items: [] };
 }
 
-/** What stops a backup, for the error of whoever asked for it; undefined where nothing does. */
+/** Returns the error text for a plan's blockers, or undefined if it has none. */
 export function blockedBackup(
   cluster: string,
   { items }: BackupPlan,
@@ -246,9 +247,9 @@ export function blockedBackup(
 }
 
 /**
- * Copies a backup that lies on the platform's side into the vault, checked like any other.
+ * Downloads a backup from the platform into the vault, and verifies it like any other.
  *
- * @throws what the platform says, `snapshot.*` where what arrives is damaged
+ * @throws the platform's errors, `snapshot.*` if the data is damaged
  */
 export async function fetchHosted(
   parts: ClusterParts,
@@ -261,7 +262,7 @@ export async function fetchHosted(
   );
 }
 
-/** The first mode whose backups stay on the platform. */
+/** Returns the first mode whose backups are stored on the platform. */
 export function hostedMode({ definition }: ClusterParts): string | undefined {
   return definition.capabilities.modes.find(({ hosted }) => hosted === true)?.id;
 }

@@ -11,7 +11,7 @@ import type {
 import { coreErrors } from '../errors';
 import { isHostedMode } from '../policy/hosted';
 
-/** What an operation on one cluster works with; the callers put it together. */
+/** Everything that an operation on one cluster needs. The caller assembles it. */
 export interface ClusterParts {
   name: string;
   definition: SystemDefinition;
@@ -23,9 +23,9 @@ export interface ClusterParts {
   decryption: DecryptionSecrets;
 }
 
-/** Where backups of a cluster are stored. Those in a vault need no connection and no secret. */
+/** Where the backups of a cluster are stored. Backups in a vault need no connection and no secret. */
 export interface Side {
-  /** Has the cluster's lock in both cases. */
+  /** Provides the cluster's lock, also for backups on the platform. */
   vault: Vault;
   cluster: string;
   /** Set if the backups are on the platform. */
@@ -38,7 +38,10 @@ export function sideOf(parts: ClusterParts, mode: string | undefined): Side {
   return { vault: parts.vault, cluster: parts.name, platform };
 }
 
-/** The backups on the cluster's platform. @throws `core.unsupported` if it has none, or lacks what is needed */
+/**
+ * Returns the backups on the cluster's platform.
+ * @throws `core.unsupported` if it has none, or lacks the needed method
+ */
 export function hostedOf<K extends keyof HostedBackups = 'list'>(
   { adapter, definition }: ClusterParts,
   needed?: K,

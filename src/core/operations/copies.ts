@@ -6,11 +6,11 @@ import type { CopyReport, CopyParts } from './copyLocation';
 import { isUnwritable, holding } from './whereWritable';
 
 /**
- * Brings the copies of a cluster's backups up to date: what lies in the vault and not at the place is copied there, the
- * newest first, its manifest last; what the policy no longer keeps there is deleted. All locations are worked on at once,
- * and none waits for another. Nobody is kept from backing up meanwhile.
+ * Updates the copies of a cluster's backups. Missing backups are copied newest first, each with its manifest last.
+ * Copies that the policy no longer keeps are deleted. All locations are updated in parallel, and backups are not
+ * blocked.
  *
- * @returns in the order of `targets`; undefined where another process copies to all of the locations
+ * @returns reports in the order of `targets`, or undefined if other processes are copying to all locations
  */
 export async function copyBackups(
   parts: CopyParts,
@@ -29,7 +29,7 @@ export async function copyBackups(
   return areLocked && reports.length > 0 ? undefined : reports;
 }
 
-/** Never rejects: one that did would leave the others without anybody who waits for them. */
+/** Never rejects, because nothing would wait for the other locations then. */
 async function copyTo(
   parts: CopyParts,
   target: CopyTarget,
@@ -49,7 +49,7 @@ async function copyTo(
   return report;
 }
 
-/** Progress of several locations as one: their bytes are added up. */
+/** Combines the progress of several locations by adding up their bytes. */
 export function sharedProgress(count: number, progress: Progress): () => Progress {
   if (count === 1) return () => progress;
   const latest: ProgressUpdate[] = [];
@@ -65,8 +65,8 @@ export function sharedProgress(count: number, progress: Progress): () => Progres
 }
 
 /**
- * Runs with the vault's lock for copying to a location. Each location has its own, so that one that does not respond keeps
- * nobody from copying to the others.
+ * Runs work with the vault's lock for a copy location. Each location has its own lock, so that one that does not
+ * respond blocks no other.
  *
  * @throws `vault.locked`, `vault.lockLost`
  */

@@ -12,7 +12,7 @@ import { isUnwritable, holding } from './whereWritable';
 
 const MANIFEST = '.manifest.json';
 
-/** Brings the copies at one location up to date, and reports what was done until it fails. */
+/** Updates the copies at one location. `report` is filled step by step, so that it is also valid after a failure. */
 export async function updateLocation(
   parts: CopyParts,
   target: CopyTarget,
@@ -23,7 +23,7 @@ export async function updateLocation(
   const store = await parts.open(target.to);
   try {
     const lock = await store.lock?.(parts.cluster).catch((error: unknown) => {
-      // Where nothing can be written, all may be there already.
+      // A read-only location may already have all copies.
       if (!isUnwritable(error)) throw error;
     });
     const run = (c: RunContext) => new LocationUpdate({ ...parts, store }, target, report, c).run();
@@ -61,8 +61,8 @@ class LocationUpdate {
     const local = all.filter(isSound);
     const readable = [...there.values()].flatMap((copies) => copies.find(isWhole)?.backup ?? []);
     const missing = local.filter(({ manifest: { id } }) => !isThere(id) && !unsure.has(id));
-    // A copy that can't be read may be intact: no other one has to take its place. It may be damaged as well: no deletion
-    // relies on it.
+    // An unreadable copy may be intact, so it needs no replacement. It may also be damaged, so no deletion relies on
+    // it.
     const maybe = local.filter(({ manifest }) => unsure.has(manifest.id));
     const wanted = this.kept([...readable, ...missing, ...maybe], local);
     const copied = missing.filter(({ manifest }) => wanted.has(manifest.id));
@@ -83,13 +83,13 @@ class LocationUpdate {
     if (rule !== undefined) report.rule = rule;
   }
 
-  /** Copies of other vaults, and of other clusters of this one, are not ours to judge. */
+  /** Returns this cluster's copies, without those of other vaults or other clusters. */
   private async own(copies: readonly Copied[], all: readonly Backup[]): Promise<Copied[]> {
     const { cluster } = this.parts;
     const ids = new Set(all.map(({ manifest }) => manifest.id));
     const vault = await this.vault.id?.();
     const isKnown = ({ backup }: Copied) => ids.has(backup.manifest.id);
-    // Another cluster may have the former name of this one by now.
+    // Another cluster may now have this cluster's previous name.
     const left = copies.filter(
       (one) =>
         !isKnown(one) &&
@@ -102,7 +102,7 @@ class LocationUpdate {
     return copies.filter((one) => isKnown(one) || own.has(one));
   }
 
-  /** Finds out which backups the copies are of that can't be read: a copy has the name and the size of its backup. */
+  /** Matches unreadable copies to their backups by name and size. */
   private named(found: readonly UnreadableCopy[], all: readonly Backup[]): UnreadableCopy[] {
     const backups = new Map(all.map(({ manifest }) => [copyName(manifest), manifest]));
     return found.flatMap((one) => {
@@ -113,7 +113,7 @@ class LocationUpdate {
     });
   }
 
-  /** Ids of the backups whose copies the policy keeps. */
+  /** Returns the IDs of the backups whose copies the policy keeps. */
   private kept(backups: readonly Backup[], local: readonly Backup[]): ReadonlySet<string> {
     const { target, parts, context } = this;
     const pins = new Set(local.flatMap(({ manifest: { id, pin } }) => (pin === true ? id : [])));
@@ -124,7 +124,7 @@ class LocationUpdate {
     return new Set(decisions.flatMap((one) => (one.keep ? one.id : [])));
   }
 
-  /** Records whether the copy can be read, if that is not what the vault says already. */
+  /** Records in the vault whether the copy can be read, if that has changed. */
   private async noteState(
     { id, copies }: Backup['manifest'],
     unreadable: UnreadableCopy | undefined,
@@ -173,7 +173,10 @@ class LocationUpdate {
     context.log.info(`${parts.cluster}: copied ${manifest.file} to ${target.to}.`);
   }
 
-  /** Deletes the copies that the policy does not keep, the oldest first. Some keys may add copies, but not delete any. */
+  /**
+   * Deletes the copies that the policy does not keep, oldest first. Some credentials may add copies, but not delete
+   * them.
+   */
   private async removeExpired(
     there: ReadonlyMap<string, readonly Copied[]>,
     kept: ReadonlySet<string>,
@@ -214,8 +217,9 @@ class LocationUpdate {
   }
 
   /**
-   * Moves copies from the folders of the cluster's former names, the newest first. The new manifest is written before the file
-   * is moved, so that there is a complete copy at any time. If the location refuses this, the copies are used where they are.
+   * Moves copies out of the folders of the cluster's previous names, newest first. The new manifest is written before
+   * the file is moved, so that a complete copy exists at all times. If the location refuses the move, the copies are
+   * used in their old folder.
    */
   private async moveRenamed(
     there: ReadonlyMap<string, readonly Copied[]>,
@@ -246,7 +250,7 @@ class LocationUpdate {
         const moved = { ...manifest, cluster };
         if (!whole.has(name)) {
           if (!isWhole(copy)) continue;
-          // Where nothing may be deleted, nothing is to be written either.
+          // Test deleting first, so that nothing is written to a location that forbids it.
           await store.remove(name, signal);
           await this.writeManifest(name, moved);
           await store.move(copy.name, name, signal).catch(async (error: unknown) => {
@@ -257,7 +261,7 @@ class LocationUpdate {
           });
           whole.add(name);
         } else if (!isLeft(copy)) {
-          // By a link, or where case is ignored, both folders may be the same one.
+          // Both folders may be the same, through a link or because letter case is ignored.
           await this.writeManifest(name, moved);
           const other = await store.read(copy.name + MANIFEST, signal);
           if (await hasText(other, manifestText(moved))) return;
@@ -315,47 +319,50 @@ function groupById(copies: readonly Copied[]): Map<string, Copied[]> {
 const isSound = ({ state, manifest }: Backup): boolean =>
   state === 'present' && manifest.verification?.result !== 'damaged';
 const isWhole = ({ backup }: Copied): boolean => isSound(backup);
-/** A manifest alone is what is left of a deletion that was cut off. */
+/** A manifest without its file is left over from an interrupted deletion. */
 const isLeft = ({ backup }: Copied): boolean => backup.state === 'missing';
 
-/** A copy that exists, but can't be read: nobody knows whether it is intact. It is neither copied again nor deleted. */
+/** A copy that exists but can't be read, so it may or may not be intact. It is neither copied again nor deleted. */
 export interface UnreadableCopy {
-  /** Of its file at the location: `prod/prod-20261220T090000Z-7f3k2a.snap`. */
+  /** The name of the file at the location: `prod/prod-20261220T090000Z-7f3k2a.snap`. */
   name: string;
   /** Undefined if there is only a manifest. */
   bytes?: number | undefined;
-  /** Of the backup in the vault that it is a copy of, if there is one. */
+  /** The ID of the matching backup in the vault, if there is one. */
   id?: string;
-  /** In the words of the storage service, and what has to be allowed. */
+  /** The storage service's message, and the permission that is needed. */
   error: ErrorInfo;
 }
 
 /** The result for one location. */
 export interface CopyReport {
   to: string;
-  /** Ids of what was copied now, and of copies that went by the policy. */
+  /** The IDs of the backups that were copied, and of the copies that the policy deleted. */
   copied: string[];
   removed: string[];
   /** How many backups of the vault have a copy there now. Missing if the location could not be listed. */
   stored?: number;
-  /** What the place itself keeps, whatever the policy says. */
+  /** The location's own retention rule, which applies regardless of the policy. */
   rule?: string;
   /** Copies that can't be read. */
   unreadable?: UnreadableCopy[];
   /** Ids of expired copies that the location does not let us delete, and why. The new copies were made. */
   notRemoved?: { ids: string[]; error: ErrorInfo };
-  /** Why backups were not copied, or not all. */
+  /** Why some or all backups were not copied. */
   error?: ErrorInfo;
 }
 
-/** A copy as it lies there. */
+/** A copy at a location. */
 export interface Copied {
   backup: Backup;
-  /** Of its file, at the place. */
+  /** The name of the file at the location. */
   name: string;
 }
 
-/** What a location has. A location that could not be listed has no listing: nothing is known of its copies. */
+/**
+ * The copies at a location. There is no listing for a location that could not be listed, because its copies are
+ * unknown.
+ */
 export interface CopyListing {
   /** Newest first. */
   copies: Copied[];
@@ -366,10 +373,10 @@ export interface CopyParts {
   vault: Vault;
   cluster: string;
   targets: readonly CopyTarget[];
-  /** How long backups stay in the vault. */
+  /** The retention of the vault. */
   policy?: VaultRetention | undefined;
   open: (to: string) => Promise<CopyStore>;
-  /** @param where `folders`: those of the cluster at the location */
+  /** @param where `folders` are the cluster's folders at the location */
   list: (
     store: CopyStore,
     where: { to: string; folders: readonly string[] },

@@ -3,15 +3,15 @@ import type { Backup, Manifest } from '../model';
 import type { RunContext, Vault } from '../ports';
 import { whereWritable } from './whereWritable';
 
-/** What the vault's manifest of a backup says of one copy. */
+/** The record of one copy in a backup's manifest. */
 export type CopyNote = NonNullable<Manifest['copies']>[number];
 
 type NoteContext = Pick<RunContext, 'clock' | 'log'>;
 
 /**
- * Records in the vault what is known of a copy. The copy exists in any case.
+ * Records the state of a copy in the vault. The copy stays valid if that fails.
  *
- * @param known gives the members that replace those of `before`, by the time now
+ * @param update returns the members that replace those of `before`
  */
 export async function noteCopy(
   vault: Pick<Vault, 'update'>,

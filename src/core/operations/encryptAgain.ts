@@ -11,26 +11,26 @@ import { checkStored, verifyErrors } from './verifySource';
 export interface EncryptAgainParts {
   vault: Vault;
   encryptor: Encryptor;
-  /** What opens it now. */
+  /** The secrets that open the backup now. */
   decryption: DecryptionSecrets;
-  /** How it is to be encrypted. */
+  /** The new encryption. */
   encryption: Exclude<EncryptionRequest, { kind: 'none' }>;
-  /** Of the new file, with the dot. */
+  /** The ending of the new file, with the dot. */
   ending: string;
 }
 
 /**
- * Stores a backup encrypted in another way, under a new id, and only then removes the old one: a crash leaves the old
- * backup, or both. The caller holds the cluster's lock.
+ * Stores a backup with another encryption under a new ID, and only then deletes the old one. A crash leaves the old
+ * backup or both. The caller has the cluster's lock.
  *
- * @throws `openpgp.*`, `verify.*` where the old one is damaged: it stays as it is then
+ * @throws `openpgp.*`, or `verify.*` if the old backup is damaged; it is then left unchanged
  */
 export async function encryptAgain(
   backup: Backup,
   { vault, encryptor, decryption, encryption, ending }: EncryptAgainParts,
   context: RunContext,
 ): Promise<Backup> {
-  // Copies that exist are of the old one.
+  // Existing copies belong to the old backup.
   const { id: old, file, bytes, sha256, copies: _, ...kept } = backup.manifest;
   const source = { name: file, size: bytes, backup, open: () => vault.read(backup) };
   const plain = await openPlain(source, encryptor, decryption, context, `Re-encrypting ${file}`);
@@ -39,7 +39,7 @@ export async function encryptAgain(
   const { cluster, label } = kept;
   const content = createHash('sha256');
   let sum = '';
-  // The end is passed on only once the content is known to be what it was.
+  // The stream ends only after the content has matched its checksum.
   async function* unchanged(): AsyncGenerator<Uint8Array> {
     for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
       throwIfCancelled(context.signal);

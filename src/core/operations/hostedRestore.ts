@@ -9,7 +9,7 @@ import type { ClusterParts } from './context';
 import { hostedOf } from './context';
 import { refuseBlocked, refuseOther } from './planGuards';
 
-/** The platform's part of a restore plan, and how it makes the safety backup. */
+/** Returns the platform's part of a restore plan, and the choices for the safety backup. */
 export async function askPlatform(
   parts: ClusterParts,
   request: HostedRestoreRequest,
@@ -31,9 +31,9 @@ export async function askPlatform(
 }
 
 /**
- * Asks the platform once more. It restores the backup itself, and is followed to its end.
+ * Plans again on the platform, and returns a restore that the platform carries out while we wait.
  *
- * @throws `core.planChanged`; later what the platform says where it fails
+ * @throws `core.planChanged`; `run` throws the platform's errors
  */
 export async function readyOnPlatform(
   parts: ClusterParts,
@@ -68,7 +68,7 @@ export async function readyOnPlatform(
   return { safety, run };
 }
 
-/** The very backup and the very answers; how it stands may change meanwhile. */
+/** Covers the backup's identity and the answers, but not its state, which may change. */
 function fingerprintOf(
   cluster: string,
   { id, group, created, bytes }: HostedBackup,

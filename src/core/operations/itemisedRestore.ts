@@ -9,16 +9,16 @@ import type { ClusterParts } from './context';
 import { hasWork, openHead } from './planRestore';
 import type { StoredSource } from './source';
 
-/** A backup's bytes that end only when they have been checked. */
+/** A backup's bytes. The stream ends only after they are verified. */
 export interface CheckedStream {
   stream: Readable;
   close: () => void;
 }
 
 /**
- * Plans a restore object by object once more, and refuses when something that was chosen would now be done otherwise.
+ * Plans a restore of single objects again, and refuses it if a chosen change now differs.
  *
- * @throws `core.planChanged`; later `core.restoreIncomplete` with what was done and what was not
+ * @throws `core.planChanged`; `run` throws `core.restoreIncomplete` with the result of each change
  */
 export async function readyItems(
   source: StoredSource,
@@ -60,7 +60,7 @@ export async function readyItems(
   return { safety: { scope: plan.safetyScope }, run };
 }
 
-/** What the person confirmed is what is done: another action, name or target needs another look. */
+/** Only confirmed changes are carried out: another action, name or target needs a new confirmation. */
 function refuseOther(plan: RestorePlan, now: readonly PlannedChange[]): void {
   const words = (changes: readonly PlannedChange[] | undefined) =>
     new Map(
@@ -106,32 +106,32 @@ function refuseIncomplete(
   });
 }
 
-/** A restore whose plan was made once more under the lock, and has not changed. */
+/** A restore whose plan was made again under the lock, and has not changed. */
 export interface ReadyRestore {
   /** What the safety backup contains, and how it is made. */
   safety: BackupChoices;
   /**
    * Changes the cluster.
-   * @param previous a sentence for errors that names the safety backup
+   * @param safetyHint a sentence for errors that names the safety backup
    */
   run(previous: string | undefined): Promise<RestoreResult>;
 }
 
 export interface RestoreOptions<Plan = AnyPlan> {
-  /** The plan that the person saw and confirmed. */
+  /** The plan that the user confirmed. */
   plan: Plan;
-  /** Secrets to check with afterwards, where the restore brings other tokens back. */
+  /** The secrets for the check afterwards, if the restore brings back other tokens. */
   checkSecrets?: Readonly<Record<string, string>> | undefined;
-  /** The payloads that the plan was made with. */
+  /** The secret values that the plan was made with. */
   payloads?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface RestoreResult {
-  /** Id of the backup of the state before. */
+  /** The ID of the safety backup. */
   safetyBackup?: string;
   checks: RestoreCheck[];
-  /** Object by object, where the system is restored so. */
+  /** The result for each object, in a restore of single objects. */
   changes?: ChangeResult[];
-  /** The backup as its platform tells of it afterwards, where that restored it. */
+  /** The backup as the platform reports it after a hosted restore. */
   hosted?: HostedBackup;
 }

@@ -3,8 +3,8 @@ import { toErrorInfo } from '../errors';
 import type { ClusterParts } from './context';
 
 /**
- * Refuses a passphrase that does not open the newest encrypted backup, and neither does a previous one: most likely it is
- * mistyped, and nobody could open what is encrypted with it.
+ * Refuses a backup if neither the current nor a previous passphrase opens the newest encrypted backup. The passphrase
+ * is then probably mistyped, and nobody could open the new backup.
  *
  * @throws `config.otherPassphrase`
  */
@@ -28,7 +28,7 @@ export async function newestOpens({
     const plain = await encryptor.decrypt(stored, decryption);
     plain.on('error', () => undefined).destroy();
   } catch (error) {
-    // Whatever else is wrong with that backup is no reason against a new one.
+    // Other problems of that backup are no reason to refuse a new one.
     if (toErrorInfo(error).code !== 'openpgp.wrongPassphrase') return;
     throw configErrors.otherPassphrase({
       message: `The passphrase does not open the newest encrypted backup, ${newest.manifest.file}. Nothing was backed up.`,

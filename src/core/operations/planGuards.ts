@@ -3,9 +3,9 @@ import { coreErrors } from '../errors';
 import type { AnyPlan, PlanLine } from '../plan';
 
 /**
- * A warning that was not in the plan, or was no warning in it, is one that nobody has confirmed.
+ * Refuses to continue if there is a warning or blocker that the user has not confirmed in the plan.
  *
- * @param now the lines as they are just before it is carried out
+ * @param now the current lines of the plan
  * @throws `core.planChanged`
  */
 export function refuseOther(
@@ -25,7 +25,7 @@ export function refuseOther(
   });
 }
 
-/** @throws `core.planChanged` where the plan was made for another cluster */
+/** @throws `core.planChanged` if the plan was made for another cluster */
 export function refuseForeign({ cluster }: AnyPlan, name: string): void {
   if (cluster === name) return;
   throw coreErrors.planChanged({
@@ -34,8 +34,8 @@ export function refuseForeign({ cluster }: AnyPlan, name: string): void {
 }
 
 /**
- * @param now the lines as they are just before it is carried out
- * @throws `core.notRestorable` where the plan has blockers
+ * @param now the current lines of the plan
+ * @throws `core.notRestorable` if the plan has blockers
  */
 export function refuseBlocked({ possible, items, cluster, source }: AnyPlan, now = items): void {
   const blockers = now.filter(({ severity }) => severity === 'blocker');

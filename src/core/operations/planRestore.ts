@@ -22,34 +22,34 @@ import { isDamageCode, verifySource } from './verifySource';
 import type { VerifyResult } from './verifySource';
 import { isUnwritable } from './whereWritable';
 
-/** Adapters give an item this ending of its code when the tokens in use may stop working. */
+/** Adapters end a line's code with this if the tokens in use may stop working. */
 export const TOKENS_RETURN = 'tokensReturn';
-/** The vault takes no safety backup now: full, read-only or away. */
+/** The vault can't store a safety backup now: it is full, read-only or unreachable. */
 export const NO_ROOM = 'core.noSafetyBackup';
 
 export interface PlanOptions {
   safetyBackup: boolean;
-  /** What of it, where it is restored object by object; answers to what the plan asks. */
+  /** The objects to restore, and the answers to the plan's questions. */
   choices?: RestoreChoices | undefined;
   payloads?: Readonly<Record<string, string>> | undefined;
   /**
-   * A plan of the same source and cluster, made with other choices: what was read then is not read again. The restore
-   * compares the bytes with the plan in any case.
+   * An earlier plan for the same source and cluster with other choices, so that the backup is not read again. The
+   * restore still compares the bytes with the plan.
    */
   known?: RestorePlan | undefined;
 }
 
-/** What of a plan is known once the source has been read. */
+/** The part of a plan that comes from reading the source. */
 type Read = Pick<RestorePlan, 'content' | 'fingerprint'> & { damage?: RestorePlanItem };
 
-/** What a person should know of the keys that a safety backup is encrypted for. */
+/** Returns warnings about the keys that the safety backup is encrypted for. */
 async function keyItems({ encryptor, encryption }: ClusterParts): Promise<RestorePlanItem[]> {
   if (encryption.kind !== 'openpgp') return [];
   const warnings = (await encryptor.warnings?.({ ...encryption, evenExpired: true })) ?? [];
   return warnings.map(({ code, message, next }) => warning(code, message, next));
 }
 
-/** A plan has the form of its source. */
+/** The type of the plan depends on its source. */
 type PlanOf<Source> = Source extends StoredSource ? RestorePlan : HostedRestorePlan;
 
 /** Works out what a restore of stored bytes, or of a backup on the platform, would do. Changes nothing. */
@@ -77,8 +77,8 @@ export async function planRestore<Source extends StoredSource | HostedRef>(
 }
 
 /**
- * Reads the whole backup, asks the cluster what it holds, and lists what has to be known. A damaged backup or a cluster
- * that can't take it is a blocker.
+ * Reads the whole backup and the cluster's inventory, and collects the lines of the plan. A damaged backup or an
+ * incompatible cluster is a blocker.
  */
 async function readAndCompare(
   source: StoredSource,
@@ -135,7 +135,10 @@ async function readAndCompare(
   };
 }
 
-/** Does both at once. What fails ends the other: nobody reads for minutes to hear that the cluster does not answer. */
+/**
+ * Runs both at once. A failure cancels the other, so that an unreachable cluster is not reported only after minutes of
+ * reading.
+ */
 async function together<A, B>(
   context: RunContext,
   one: (context: RunContext) => Promise<A>,
@@ -153,7 +156,7 @@ async function together<A, B>(
   }
 }
 
-/** Why the vault takes no safety backup now: that is told, and stops no restore. */
+/** Returns a warning if the vault can't store a safety backup. This does not block the restore. */
 async function noRoom({ vault }: ClusterParts): Promise<RestorePlanItem | undefined> {
   try {
     await vault.mustBeWritable();
@@ -179,7 +182,7 @@ async function read(source: StoredSource, parts: ClusterParts, context: RunConte
   const fingerprint = planFingerprint(verified.storedSha256, content, parts);
   if (verified.error === undefined) return { content, fingerprint };
   const { code, message, next } = verified.error;
-  // Cut short, another kind of file, or whole and unsound: the detail says which.
+  // The detail says whether the file is truncated, of another type, or corrupt.
   const title = 'The backup is damaged';
   return {
     content,
@@ -189,9 +192,9 @@ async function read(source: StoredSource, parts: ClusterParts, context: RunConte
 }
 
 /**
- * A backup that passed its whole check before is sound when its file's sum is still the one of then.
+ * Verifies faster: a backup that passed a full verification is intact if its file still has the same checksum.
  *
- * @returns undefined where only the whole check can tell, or say what is damaged
+ * @returns undefined if a full verification is needed, to decide or to describe the damage
  */
 async function readUnchanged(
   source: StoredSource,
@@ -205,7 +208,7 @@ async function readUnchanged(
   return read.error === undefined ? read : undefined;
 }
 
-/** A damaged backup is read again: it may have been mended. */
+/** A damaged backup is read again, because it may have been repaired. */
 function reuse(known: RestorePlan | undefined): Read | undefined {
   if (known === undefined || known.items.some((item) => isDamageCode(item.code))) return undefined;
   return { content: known.content, fingerprint: known.fingerprint };
@@ -226,13 +229,13 @@ async function planBySystem(
     const manifest = source.backup?.manifest ?? source.manifest;
     return adapter.planRestore({ ...request, manifest }, context);
   }
-  // What can't be trusted is not looked into.
+  // The contents of a damaged backup can't be trusted, so they are not read.
   if (damaged) return { items: [], changes: [] };
   const open = () => openHead(source, parts, context);
   return adapter.planChanges({ ...request, open, looks: known?.looks }, context);
 }
 
-/** Of a system whose backups stay on its platform's side. */
+/** The error for a cluster type that restores only backups on its platform. */
 export function notRestored({ definition }: ClusterParts) {
   const { exports } = definition.capabilities;
   return coreErrors.unsupported({
@@ -244,7 +247,7 @@ export function notRestored({ definition }: ClusterParts) {
   });
 }
 
-/** The backup's plain bytes, for a look at their beginning. */
+/** Opens the backup's plain bytes without reporting progress, to read their beginning. */
 export async function openHead(
   source: StoredSource,
   parts: Pick<ClusterParts, 'encryptor' | 'decryption'>,
@@ -254,7 +257,7 @@ export async function openHead(
   return (await openPlain(source, parts.encryptor, parts.decryption, quiet, '')).stream;
 }
 
-/** Of what was planned: the very bytes, and the very cluster. */
+/** Identifies the exact bytes and the cluster of a plan. */
 export function planFingerprint(
   storedSha256: string,
   content: SnapshotReport,

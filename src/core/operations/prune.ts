@@ -37,11 +37,11 @@ export interface PrunePlan {
   policy: VaultRetention;
   /** Every backup of the cluster, newest first. */
   items: PruneItem[];
-  /** Bytes of those that go. */
+  /** The total size of the backups to be deleted. */
   frees: number;
-  /** When the newest whole backup was made that is known to be good, ISO 8601: it stays. */
+  /** When the newest complete, verified backup was made, in ISO 8601. It is kept. */
   lastGood?: string;
-  /** Why nothing goes for now. */
+  /** Why nothing is deleted for now. */
   stopped?: RetentionStop;
 }
 
@@ -53,7 +53,7 @@ export interface PruneResult {
   stopped?: RetentionStop;
 }
 
-/** Writes what is done down as an activity; called under the lock, as one that waits for its turn is none. */
+/** Records a prune as an activity. It is called under the lock, so that a prune that only waits is not recorded. */
 export type RecordPrune = (
   context: RunContext,
   run: (context: RunContext) => Promise<PruneResult>,
@@ -63,33 +63,33 @@ interface PruneParts extends Side {
   policy: VaultRetention;
 }
 
-/** What a policy lets go of now, and why; changes nothing. */
+/** Returns which backups the policy would delete now, and why. Changes nothing. */
 export async function planPrune(parts: PruneParts, context: RunContext): Promise<PrunePlan> {
   return (await look(parts, context, new Map())).plan;
 }
 
-/** What a prune has read itself: whether each backup is as it was written, by id. */
+/** The backups that this prune has verified itself, by ID: true if intact. */
 type Read = Map<string, boolean>;
 
-/** What the policy says about the backups of one side. */
+/** The policy's decisions for the backups of one storage. */
 interface Judged extends Pick<PrunePlan, 'items'> {
   now: Date;
   lastGood?: string | undefined;
   stopped: RetentionStop | undefined;
-  /** None on a platform, whose backups can't be read from here. */
+  /** Empty on a platform, whose backups can't be read from here. */
   restsOn: PolicyBackup[];
   /** How the platform addresses its backups. */
   refs?: readonly HostedRef[];
 }
 
-/** A plan, with what it rests on. */
+/** A plan, with the backups that must be intact for it. */
 interface Look extends Pick<Judged, 'restsOn' | 'refs'> {
   plan: PrunePlan;
-  /** Ids of what goes. */
+  /** The IDs of the backups to be deleted. */
   going: Set<string>;
 }
 
-/** Looks until all that the plan rests on was seen to be whole; reads only what nobody has read for long. */
+/** Plans until all required backups are known to be intact. It reads only those that were not verified recently. */
 async function lookClosely(parts: PruneParts, context: RunContext, read: Read): Promise<Look> {
   for (;;) {
     const now = await look(parts, context, read);
@@ -159,7 +159,10 @@ async function judgeOnPlatform(
   return { now, items, stopped, restsOn: [], refs: backups };
 }
 
-/** Whether a plan's guards would still say the same: a check goes on beside a prune, and files can go. */
+/**
+ * Whether the required backups are as they were planned with. A verification may run in parallel, and files can
+ * disappear.
+ */
 async function isAsSeen(vault: Vault, restsOn: readonly PolicyBackup[]): Promise<boolean> {
   for (const { id, check, missing } of restsOn) {
     const backup = await vault.get(id);
@@ -170,13 +173,15 @@ async function isAsSeen(vault: Vault, restsOn: readonly PolicyBackup[]): Promise
 }
 
 /**
- * Deletes what a policy lets go of, the oldest first, under the cluster's lock and decided anew there; and once more
- * where a check, which goes on beside it, has found out something that a guard goes by. What the guards rest on is read
- * before, where only an old check vouches for it. One that is pinned meanwhile stays. The first that can't be deleted
- * ends it; what went before stays gone, as the policy says so. A platform is asked before each deletion, and may forbid it.
+ * Deletes the backups that the policy does not keep, oldest first. It plans again under the cluster's lock, and again
+ * if a parallel verification changes a required backup. Required backups that were not verified recently are read
+ * first. A backup that is pinned in the meantime is kept.
  *
- * @param plan what a person was shown: nothing goes that it does not name. Left out: whatever goes by now.
- * @throws `vault.locked`, `vault.lockLost`, `vault.notRemoved`, `core.notRemovable`, `core.cancelled`, what the platform says
+ * The first deletion that fails ends the prune. A platform is asked before each deletion, and may forbid it.
+ *
+ * @param plan the plan that the user saw, if any; only the backups that it lists are deleted
+ * @throws `vault.locked`, `vault.lockLost`, `vault.notRemoved`, `core.notRemovable`, `core.cancelled`, the platform's
+ *   errors
  */
 export async function prune(
   parts: PruneParts & { plan?: PrunePlan | undefined },
@@ -203,21 +208,21 @@ export async function prune(
   return lockedOn(parts, 'prune', context, (locked, lock) => record(locked, (c) => run(c, lock)));
 }
 
-/** What somebody may have found out or wished since all was decided. */
+/** The backup may have been pinned or found damaged since the plan was made. */
 function mayGo({ pin, verification }: Manifest): boolean {
   return pin !== true && verification?.result !== 'damaged';
 }
 
-/** What goes, oldest first; where somebody was shown a plan, only what that names as well. */
+/** Returns the backups to delete, oldest first. If the user saw a plan, they must be in that plan too. */
 export function goingOf(now: PrunePlan, shown: PrunePlan | undefined): PruneItem[] {
   const named = shown && new Set(shown.items.flatMap(({ keep, id }) => (keep ? [] : [id])));
   return now.items.filter(({ keep, id }) => !keep && named?.has(id) !== false).reverse();
 }
 
 /**
- * Removes one after the other, and stops at the first that can't be, or when it is cancelled; says each with its reason.
+ * Deletes backups one by one and logs the reason for each. It stops at the first failure, or when cancelled.
  *
- * @param remove gives false where it stays after all
+ * @param remove returns false if the backup is kept after all
  */
 async function removeEach(
   going: readonly PruneItem[],
@@ -234,7 +239,7 @@ async function removeEach(
         continue;
       }
     } catch (error) {
-      // Where somebody else was quicker it has gone, as it should.
+      // Another process may have deleted the backup already, which is fine.
       if (toErrorInfo(error).code !== 'core.unknownBackup') {
         throw endedBy(error, removed.length, going.length);
       }
@@ -248,17 +253,17 @@ async function removeEach(
   return removed;
 }
 
-/** Whether something would go, and a guard keeps it for now. */
+/** Whether a guard keeps backups that would otherwise be deleted. */
 export function isHeldUp({ items }: Pick<PrunePlan, 'items'>): boolean {
   return items.some(({ holds }) => holds.includes('guard'));
 }
 
-/** A guard's stop as an error, for a caller whose work ends by it. */
+/** Turns a guard's stop into an error. */
 export function pruneStopped({ text, next }: RetentionStop): ClusterBackupError {
   return coreErrors.pruneStopped({ message: text, next });
 }
 
-/** What ended it, with what is done and what is not. */
+/** Adds to an error how many backups were deleted before it. */
 function endedBy(error: unknown, done: number, of: number): Error {
   const [some, all] = [done, of].map((count) => count.toLocaleString('en'));
   const told = `${done === 0 ? 'None' : some} of ${all} backups ${done > 1 ? 'were' : 'was'} deleted. The others were kept.`;

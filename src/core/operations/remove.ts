@@ -11,15 +11,15 @@ import { hostedOf } from './context';
 import { refuseOther } from './planGuards';
 import { lockedFor } from './resume';
 
-/** Whether a backup lies in a vault; the platform keeps it otherwise. */
+/** Whether a backup is in a vault, and not on the platform. */
 export function isStored(backup: Backup | HostedBackup): backup is Backup {
   return 'manifest' in backup;
 }
 
 /**
- * What has to be known before backups of a vault are deleted: of each as if the others were gone already.
+ * Plans the deletion of backups in a vault. Each is planned as if the others were already deleted.
  *
- * @param all of their cluster
+ * @param all all backups of their cluster
  */
 export function planRemoval(
   going: readonly Backup[],
@@ -40,10 +40,10 @@ export function planRemoval(
 }
 
 /**
- * Deletes a backup while nobody else works on its cluster; also if the disk of the vault is full.
+ * Deletes a backup under the cluster's lock. This also works if the vault's disk is full.
  *
- * @param discard how to put a file of the vault away, e.g. into the system's trash; default: for good
- * @throws `vault.locked`, `vault.notRemoved`, and as `removeOnPlatform`
+ * @param discard disposes of a file, e.g. into the system's trash. Default: delete permanently
+ * @throws `vault.locked`, `vault.notRemoved`, and the errors of `removeOnPlatform`
  */
 export async function remove(
   side: Side,
@@ -60,7 +60,7 @@ export async function remove(
   });
 }
 
-/** As `lockedFor`. The cluster is not asked for backups in a vault. */
+/** Like `withClusterLock`. For backups in a vault, the cluster is not contacted. */
 export function lockedOn<T>(
   { vault, cluster, platform }: Side,
   purpose: string,
@@ -71,10 +71,10 @@ export function lockedOn<T>(
 }
 
 /**
- * Asks the platform whether a backup can be deleted now, and deletes it. The caller holds the cluster's lock.
+ * Asks the platform whether a backup can be deleted now, and deletes it. The caller has the cluster's lock.
  *
- * @param confirmed the lines that a person has read
- * @throws `core.planChanged` if there is a new warning; `core.notRemovable`; what the platform says
+ * @param confirmed the lines that the user has confirmed
+ * @throws `core.planChanged` if there is a new warning; `core.notRemovable`; the platform's errors
  */
 export async function removeOnPlatform(
   parts: ClusterParts,
@@ -88,7 +88,7 @@ export async function removeOnPlatform(
   await hostedOf(parts, 'remove').remove({ id, group }, context);
 }
 
-/** @throws `core.notRemovable` where a line of the plan blocks */
+/** @throws `core.notRemovable` if the plan has blockers */
 export function refuseBlockedRemoval({ backup, items }: RemovePlan<HostedBackup>): void {
   const blockers = items.filter(({ severity }) => severity === 'blocker');
   if (blockers.length === 0) return;

@@ -22,10 +22,10 @@ import { verifySource } from './verifySource';
 import { isUnwritable, whereWritable } from './whereWritable';
 
 /**
- * Carries out a confirmed plan under the cluster's lock: plans once more, makes the safety backup, and restores.
+ * Carries out a confirmed plan under the cluster's lock: plans again, makes the safety backup, and restores.
  *
- * @throws `core.planChanged` when backup or cluster are not what was planned; `core.notRestorable` when the
- *   plan has blockers; `core.checkAfterRestore` when the cluster holds something else afterwards
+ * @throws `core.planChanged` if the backup or the cluster has changed; `core.notRestorable` if the plan has blockers;
+ *   `core.checkAfterRestore` if the cluster differs from the backup afterwards
  */
 export async function restore(
   source: StoredSource | HostedRef,
@@ -45,7 +45,7 @@ export async function restore(
   });
 }
 
-/** The step that differs: a platform restores by itself, a system object by object or as a whole. */
+/** Plans again for the kind of restore: on the platform, object by object, or as a whole. */
 function planAgain(
   source: StoredSource | HostedRef,
   parts: ClusterParts,
@@ -66,8 +66,9 @@ function planAgain(
 }
 
 /**
- * The snapshot is checked once more as it is sent, and its last bytes leave only when that check has passed, so the
- * cluster never gets a whole message of damaged content. Afterwards the cluster has to hold what the snapshot held.
+ * Prepares the restore of a whole snapshot. The snapshot is verified again while it is sent, and its last bytes are
+ * sent only after that, so the cluster never gets a complete message with damaged content. Afterwards the cluster must
+ * match the snapshot.
  */
 async function readyWhole(
   source: StoredSource,
@@ -115,7 +116,7 @@ async function safetyBackup(parts: ClusterParts, choices: BackupChoices, context
   );
   const incomplete = backup?.manifest.incomplete;
   if (incomplete !== undefined) {
-    // What it lacks may be the very thing that is about to be replaced.
+    // The missing objects may be the ones that are about to be replaced.
     throw coreErrors.notRestorable({
       message: `The safety backup is incomplete, so nothing was changed. ${lacksText(incomplete)}`,
       next: 'Stop the programs that use the missing data and restore again, or restore without a safety backup.',
@@ -127,7 +128,7 @@ async function safetyBackup(parts: ClusterParts, choices: BackupChoices, context
   return { id, previous };
 }
 
-/** Who needs the restore now, and has no other vault, can go without. */
+/** Suggests restoring without a safety backup, for users who can't wait and have no other vault. */
 function noSafetyBackup(cause: unknown): ClusterBackupError {
   return reworded(cause, ({ message, next }) => ({
     message: `The safety backup failed, so nothing was changed. ${message}`,
@@ -135,14 +136,14 @@ function noSafetyBackup(cause: unknown): ClusterBackupError {
   }));
 }
 
-/** What left the cluster with content of the backup, if not with all of it as it was. */
+/** Errors after which the cluster has at least some of the backup's content. */
 const PARTLY = ['core.restoreIncomplete', 'core.checkAfterRestore'];
 
 /**
- * Notes in a backup's manifest that it was restored, so that it is kept: also where the restore is not complete, as it
- * is wanted again then. The restore is done, whatever becomes of the note.
+ * Runs a restore and records it in the backup's manifest, so that the backup is not pruned. An incomplete restore is
+ * recorded too, because the backup is needed again. A failure to record does not fail the restore.
  *
- * @param vault that holds the backup
+ * @param vault the vault that contains the backup
  */
 export async function notingRestore<T>(
   backup: Backup | undefined,
@@ -173,18 +174,18 @@ export async function notingRestore<T>(
 }
 
 /**
- * Backs up what the cluster holds. Where no mode is named and the cluster refuses the first, as a degraded one refuses a
- * consistent backup, the next mode is taken: a restore is often what mends it.
+ * Backs up the cluster's current state. If no mode is given and the cluster refuses the first, the next mode is used: a
+ * degraded cluster refuses a consistent backup, and a restore is often its fix.
  */
 async function makeSafetyBackup(
   parts: ClusterParts,
   choices: BackupChoices,
   context: RunContext,
 ): Promise<MadeBackup> {
-  // What stays on the platform's side may go away with what is restored over.
+  // A backup on the platform may be lost in the restore.
   const modes = parts.definition.capabilities.modes.filter(({ hosted }) => hosted !== true);
   const [first, second] = choices.mode === undefined ? modes.map(({ id }) => id) : [choices.mode];
-  // Keys that have expired must not stand in the way of a restore; the plan has said so.
+  // Expired keys must not block a restore. The plan has warned about them.
   const { encryption: usual } = parts;
   const encryption = usual.kind === 'openpgp' ? { ...usual, evenExpired: true } : usual;
   const progress: Progress = (u) => context.progress({ ...u, phase: `Safety backup: ${u.phase}` });
@@ -204,7 +205,7 @@ async function makeSafetyBackup(
   }
 }
 
-/** Before something is taken away to make room for a backup, all of it has to be there and sound. */
+/** Verifies the whole backup again, before existing data is deleted to make room for it. */
 async function readOnceMore(
   source: StoredSource,
   parts: ClusterParts,
@@ -221,8 +222,8 @@ async function readOnceMore(
 }
 
 /**
- * The backup's plain bytes, compared once more with what was planned: the end comes only when they are the very ones. All
- * of them passed the check of their format when the plan was made.
+ * Streams the backup's plain bytes. The stream ends only if they match the plan. Their format was verified when the
+ * plan was made.
  */
 async function checkedStream(
   source: StoredSource,
@@ -233,7 +234,7 @@ async function checkedStream(
   const plain = await openPlain(source, parts.encryptor, parts.decryption, context, 'Restoring');
 
   async function* checked(): AsyncGenerator<Uint8Array> {
-    // One chunk is held back, so that the last one goes out only after everything has been compared.
+    // Hold back one chunk, so that the last one is sent only after the comparison.
     let held: Uint8Array | undefined;
     for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
       throwIfCancelled(context.signal);
@@ -249,7 +250,7 @@ async function checkedStream(
     if (held !== undefined) yield held;
   }
 
-  // Little waits here: buffers that live long cost V8 full collections.
+  // Keep the buffer small: long-lived buffers cause full collections in V8.
   const stream = Readable.from(checked(), { objectMode: false, highWaterMark: 1 << 18 });
   const close = (): void => {
     stream.destroy();
@@ -258,7 +259,7 @@ async function checkedStream(
   return { stream, close };
 }
 
-/** For who compares it without help. */
+/** For an adapter that compares the content itself. */
 async function plainStream(
   source: StoredSource,
   { encryptor, decryption }: ClusterParts,

@@ -7,11 +7,11 @@ import { lastGood } from '../retention/guards';
 import { VERSION } from '../version';
 import { damagedAt, damageOf } from './verifySource';
 
-/** So old (ms) a check may be for others to be deleted on the strength of it. */
+/** The maximum age of a verification that a prune may rely on. */
 const OLD = 7 * 86_400_000;
 
 /**
- * The backups that a deletion of others rests on: the newest one, and those that a cluster would be restored from.
+ * Returns the backups that must be intact before others are deleted: the newest one, and those you would restore from.
  *
  * @param backups newest first
  */
@@ -21,16 +21,16 @@ export function restsOn(backups: readonly PolicyBackup[], now: number): PolicyBa
   return [...indexes].flatMap((index) => byAge[index] ?? []);
 }
 
-/** Whether only an old check vouches for a backup, or one made under a clock that was wrong. */
+/** Whether a backup's last verification is too old, or was made with a wrong clock. */
 export function isLongUnread({ checked = -Infinity, check }: PolicyBackup, now: number): boolean {
   return check !== 'damaged' && Math.abs(now - checked) > OLD;
 }
 
 /**
- * Reads the stored bytes of a backup and keeps what was found in its manifest, where that can be written.
+ * Verifies the checksum of a backup's file, and saves the result in its manifest if possible.
  *
- * @returns whether they are as they were written
- * @throws what keeps them from being read
+ * @returns whether the file matches its manifest
+ * @throws if the file can't be read
  */
 export async function isAsWritten(vault: Vault, id: string, context: RunContext): Promise<boolean> {
   const backup = await vault.get(id);
@@ -49,7 +49,7 @@ export async function isAsWritten(vault: Vault, id: string, context: RunContext)
   return damage === undefined;
 }
 
-/** Bytes that are as they were say what was known of them before, and no more: one that was never opened stays so. */
+/** An unchanged file keeps its previous result with a new date. A backup that was never decrypted stays unverified. */
 function noted(manifest: Manifest, at: string, damage: ErrorInfo | undefined): Manifest {
   const { verification } = manifest;
   if (damage !== undefined) return { ...manifest, verification: damagedAt(at, damage) };

@@ -3,10 +3,10 @@ import type { ClusterParts } from './context';
 import { lockWhereWritable, holding } from './whereWritable';
 
 /**
- * Does what a run that was cut off has left to do, e.g. brings services back that it had stopped. For a caller that
- * holds the cluster's lock: nobody else works on it then, so what is left is nobody's.
+ * Finishes the work of an interrupted run, e.g. restarts services that it had stopped. The caller has the cluster's
+ * lock, so no running process owns that work.
  *
- * @returns what was done, for people
+ * @returns messages about what was done
  */
 export async function finishInterrupted(
   { adapter, name }: Pick<ClusterParts, 'adapter' | 'name'>,
@@ -24,8 +24,8 @@ export async function finishInterrupted(
 }
 
 /**
- * Clears away what a backup that was killed has left in the vault. For a caller that holds the cluster's lock: whose it was
- * may have been killed a moment ago.
+ * Removes what a killed backup left in the vault. The caller must have the cluster's lock, because that process may
+ * have been killed only a moment ago.
  */
 export async function clearKilled(
   { vault, name }: Pick<ClusterParts, 'vault' | 'name'>,
@@ -34,7 +34,9 @@ export async function clearKilled(
   for (const left of await vault.recover(name)) log.info(`Cleaned up after a crash: ${left}.`);
 }
 
-/** As `finishInterrupted`, where nobody holds the lock; does nothing while somebody works on the cluster. */
+/**
+ * Like `finishInterrupted`, but takes the lock itself. It changes nothing while another process works on the cluster.
+ */
 export async function resumeInterrupted(
   parts: ClusterParts,
   context: RunContext,
@@ -45,7 +47,7 @@ export async function resumeInterrupted(
   return holding(lock, context, (c) => finishInterrupted(parts, c));
 }
 
-/** Runs while nobody else works on the cluster. With an adapter, an interrupted run is finished first. */
+/** Runs work under the cluster's lock. If an adapter is given, an interrupted run is finished first. */
 export async function lockedFor<T>(
   { vault, name, adapter }: Pick<ClusterParts, 'vault' | 'name'> & { adapter: Adapter | undefined },
   purpose: string,

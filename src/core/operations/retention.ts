@@ -6,10 +6,10 @@ import { lockedFor } from './resume';
 import { refuseOther } from './planGuards';
 
 /**
- * Sends a change that was shown and agreed to, once, after it was planned anew.
+ * Plans a confirmed change of the retention again, and sends it once.
  *
- * @throws `core.planChanged` where the settings are others by now, or a backup would go that was not named;
- *   `core.badRetention` where something blocks it
+ * @throws `core.planChanged` if the settings have changed, or a backup would be deleted that the plan did not list;
+ *   `core.badRetention` if the plan has blockers
  */
 export function writeRetention(
   parts: ClusterParts,
@@ -32,7 +32,7 @@ export function writeRetention(
   });
 }
 
-/** @throws `core.badRetention` where something blocks a plan */
+/** @throws `core.badRetention` if the plan has blockers */
 export function refuseBlockedRetention({ change, items }: RetentionPlan): void {
   const blockers = items.filter(({ severity }) => severity === 'blocker');
   if (blockers.length === 0) return;
@@ -42,7 +42,10 @@ export function refuseBlockedRetention({ change, items }: RetentionPlan): void {
   });
 }
 
-/** How long the platform keeps its backups. @throws `core.unsupported` */
+/**
+ * Returns the platform's retention settings.
+ * @throws `core.unsupported`
+ */
 export function retentionOf({ adapter, definition }: ClusterParts): HostedRetention {
   if (adapter.retention !== undefined) return adapter.retention();
   throw coreErrors.unsupported({

@@ -23,26 +23,26 @@ import { holding } from './whereWritable';
 export interface ScheduledRun extends Pick<BackupChoices, 'mode' | 'scope'> {
   /** The interval as written. */
   schedule: string;
-  /** The planned moment, ISO 8601: one begun since then is the run's backup. */
+  /** The scheduled time, in ISO 8601. A backup that was started since then counts for this run. */
   since: string;
-  /** Called under the lock, before anything is asked of the cluster; where it throws, no backup is made. */
+  /** Called under the lock, before the cluster is contacted. If it throws, no backup is made. */
   before?: ((signal: AbortSignal) => Promise<void>) | undefined;
 }
 
-/** Writes what is done down as an activity; only what is really begun is one. */
+/** Records a run as an activity. It is called only for a run that really starts. */
 export type RecordRun = (
   context: RunContext,
   run: (context: RunContext) => Promise<{ id: string }>,
 ) => Promise<{ id: string }>;
 
 /**
- * Makes the backup of a schedule, into the vault or on the platform, unless one was begun since its planned
- * moment: several agents may be at it, and whoever comes second finds the other's. One that had to go since (a maximum, a
- * person, a clock that was set back) counts as well, as long as a good backup lies there. Asks nobody.
+ * Makes a scheduled backup in the vault or on the platform, without prompting. It is skipped if one was started since
+ * the scheduled time, so that several agents make only one. A backup that was deleted since (by a limit, by a user, or
+ * after a clock change) counts too, as long as a usable backup exists.
  *
- * @param record called under the cluster's lock, once it is certain that one is to be made
- * @returns undefined where there is one already
- * @throws `vault.locked`, `core.backupBlocked` where a person would have to answer, what the backup throws
+ * @param record called under the cluster's lock, once a backup is certain to start
+ * @returns undefined if the backup was already made
+ * @throws `vault.locked`, `core.backupBlocked` if a user would have to answer, and the errors of the backup
  */
 export async function scheduledBackup(
   parts: ClusterParts,
@@ -67,7 +67,7 @@ export async function scheduledBackup(
         );
         return undefined;
       }
-      // Where no good one is left, the moment's own was made for nothing.
+      // If no usable backup is left, make another one even for a time that already had its backup.
       if (
         backups.some(isGood) &&
         hadItsBackup(await parts.vault.lastServed(parts.name), since, now)
@@ -90,7 +90,7 @@ export async function scheduledBackup(
   );
 }
 
-/** Backups of a cluster as its policy sees them. */
+/** Lists the backups of a cluster in the form that policies use. */
 export async function policyBackups(
   { vault, cluster, platform }: Side,
   context: RunContext,
@@ -100,7 +100,7 @@ export async function policyBackups(
   return backups.flatMap((backup) => hostedPolicyBackup(backup) ?? []);
 }
 
-/** @throws `core.unsupported` where the platform makes backups by a schedule of its own */
+/** @throws `core.unsupported` if the platform makes backups on its own schedule */
 function refusePlatformSchedule({ definition }: ClusterParts): void {
   if (definition.capabilities.retention !== true) return;
   throw coreErrors.unsupported({
@@ -109,7 +109,7 @@ function refusePlatformSchedule({ definition }: ClusterParts): void {
   });
 }
 
-/** @throws `core.backupBlocked` where something stops it, or a person would have to agree to it */
+/** @throws `core.backupBlocked` if the backup has a blocker or needs confirmation */
 async function refuseUnattended(
   parts: ClusterParts,
   request: BackupChoices,
@@ -163,7 +163,7 @@ function begunSince(
 const isGood = ({ missing, failed, check, incomplete }: PolicyBackup) =>
   !missing && !failed && check !== 'damaged' && incomplete === undefined;
 
-/** The backup is made: what can't be noted costs another one at most, and only where this one has to go. */
+/** Only logs a failure. At worst it costs one extra backup, and only if this one is deleted. */
 async function note({ vault, name }: ClusterParts, served: ServedMoment, { log }: RunContext) {
   try {
     await vault.noteServed(name, served);
@@ -177,16 +177,16 @@ export interface CheckRun {
   vault: Vault;
   cluster: string;
   id: string;
-  /** Where given, one that is not due any more under the lock is left: another agent was quicker. */
+  /** If set, a backup that is no longer due is skipped, because another agent has verified it. */
   rhythm?: CheckRhythm | undefined;
 }
 
 /**
- * Has a backup read back under a lock of its own, which keeps nobody from backing up: several agents may be at it, and
- * none reads twice what another reads. A backup that was deleted meanwhile is no error.
+ * Verifies a backup under a separate lock, which does not block backups but keeps several agents from reading the same
+ * file. A backup that was deleted in the meantime is not an error.
  *
- * @param check reads it and keeps what was found; called under the lock
- * @returns undefined where another is at it, or was, or where the backup has gone
+ * @param check verifies the backup and saves the result; called under the lock
+ * @returns undefined if another process is verifying or has verified the backup, or if it was deleted
  */
 export async function scheduledCheck(
   { vault, cluster, id, rhythm }: CheckRun,

@@ -13,28 +13,28 @@ export interface StoredSource {
   backup?: Backup;
   /** The manifest next to a file that is named by its path, e.g. a copy in a folder. */
   manifest?: Manifest | undefined;
-  /** Where the copy lies that is read, as the backup's own file is gone or damaged. */
+  /** The address of the copy that is read, because the backup's own file is missing or damaged. */
   copy?: string;
   open(): Promise<Readable>;
 }
 
-/** Plain bytes of a stored source, and what was learnt of the stored ones on the way. */
+/** The plain bytes of a stored source, with the checksum and size of the stored bytes. */
 export interface PlainSource {
   encryption: { kind: 'none' | 'passphrase' | 'openpgp'; keyIds: string[] };
   stream: Readable;
   /** SHA-256 of the stored bytes; complete once the stream has ended. */
   storedSha256(): string;
-  /** Stored bytes that have passed. */
+  /** How many stored bytes were read so far. */
   storedBytes(): number;
 }
 
-/** Enough to tell an OpenPGP message and a gzip header. */
+/** Enough to recognize an OpenPGP message or a gzip header. */
 const HEAD_BYTES = 4096;
 
 /**
- * Reads a stored source once, decrypting where it is encrypted, hashing what is on disk as it passes.
+ * Reads a stored source once. It decrypts it if needed, and hashes the stored bytes as they pass.
  *
- * @param summed false where nobody asks for the sum of the stored bytes
+ * @param shouldHash false if the checksum of the stored bytes is not needed
  * @throws `core.needsPassphrase`, `core.needsKey`, `openpgp.*`
  */
 export async function openPlain(
@@ -79,7 +79,7 @@ export async function openPlain(
     }
   }
 
-  // What was never read from does not get as far as its `finally`.
+  // A generator that was never read does not run its `finally`.
   const counting = Readable.from(counted()).once('close', () => stored.destroy());
   let stream = counting;
   if (encryption.kind !== 'none') {

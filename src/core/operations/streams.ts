@@ -5,9 +5,9 @@ import type { VaultWriter } from '../ports';
 import type { StoredSource } from './source';
 
 /**
- * Writes a stream to a vault with back-pressure; a cancelled signal ends it between two chunks.
+ * Writes a stream to a vault with back-pressure. A cancellation ends it between two chunks.
  *
- * @param written told of each chunk that the vault has taken
+ * @param onWritten called for each chunk that the vault has accepted
  */
 export async function pipeToWriter(
   stream: Readable,
@@ -34,25 +34,25 @@ export async function pipeToWriter(
 }
 
 /**
- * Pieces taken from the network before they are asked for, of 64 KB mostly. Few: buffers that live long cost V8 full
- * collections, a third of a backup's time.
+ * How many chunks, usually of 64 KB, are read ahead. Keep it small: long-lived buffers cause full collections in V8,
+ * which took a third of a backup's time.
  */
 const AHEAD_PIECES = 4;
 
 /**
- * The same pieces, read ahead, so that the network and the work on what has come do not wait for each other.
- * Pieces are not joined: that would copy them. Fails when the source fails; destroying it destroys the source.
+ * Reads ahead, so that the network and the processing do not wait for each other. Chunks are not joined, because that
+ * would copy them. The result fails if the source fails, and destroying it destroys the source.
  */
 export function readAhead(source: Readable): Readable {
   const ahead = new PassThrough({ objectMode: true, highWaterMark: AHEAD_PIECES });
-  // Errors reach whoever reads `ahead`.
+  // Errors reach the reader of `ahead`.
   pipeline(source, ahead, () => undefined);
   return ahead;
 }
 
-/** Time that only goes on, to pace by; tests bring their own. */
+/** A monotonic clock for throttling. Tests provide their own. */
 export interface Pacer {
-  /** Milliseconds since any moment. */
+  /** Milliseconds since an arbitrary start. */
   now(): number;
   /** Also ends, without an error, when the signal is aborted. */
   sleep(milliseconds: number, signal: AbortSignal): Promise<void>;
@@ -64,15 +64,15 @@ const realPacer: Pacer = {
     delay(milliseconds, undefined, { signal }).catch(() => undefined),
 };
 
-/** What is let through at once is at most this part of a second's worth, so that a slow rate does not come in bursts. */
+/** Each second's bytes are split into at least this many chunks, so that a low rate does not come in bursts. */
 const PIECES_A_SECOND = 4;
 const SMALLEST_PIECE = 4096;
 
 /**
- * The same source, read no faster than at a rate: who reads waits, and so does the disk. A reader that was slower for a
- * while does not catch up.
+ * Limits the rate at which a source is read, and with it the load on the disk. A reader that was slower for a while
+ * does not catch up.
  *
- * @param rate bytes a second
+ * @param rate bytes per second
  */
 export function paced(
   source: StoredSource,
@@ -89,7 +89,7 @@ function slowed(
 ): Readable {
   const most = Math.max(SMALLEST_PIECE, Math.floor(rate / PIECES_A_SECOND));
   async function* pieces(): AsyncGenerator<Uint8Array> {
-    // When what has passed may have passed.
+    // The earliest time for the next chunk.
     let free = pacer.now();
     try {
       for await (const chunk of stream as AsyncIterable<Uint8Array>) {
@@ -106,7 +106,7 @@ function slowed(
       stream.destroy();
     }
   }
-  // Nothing is read ahead of who asks.
+  // Don't read ahead of the consumer.
   const slow = Readable.from(pieces(), { highWaterMark: 1 });
   return slow.once('close', () => stream.destroy());
 }

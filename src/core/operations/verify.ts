@@ -9,7 +9,7 @@ import { isUnwritable } from './whereWritable';
 import type { VerifyResult } from './verifySource';
 import { verifySource, damageOf, damagedAt } from './verifySource';
 
-/** A check, and what is wrong where it found damage. */
+/** A verification, with the error if it found damage. */
 export interface CheckResult {
   verification: Verification;
   error?: ErrorInfo;
@@ -27,12 +27,12 @@ interface CheckParts {
 
 const UNOPENED = ['core.needsPassphrase', 'core.needsKey', 'openpgp.wrongPassphrase'];
 
-/** Whether it was only that a backup can't be opened here: its stored bytes can be checked all the same. */
+/** Whether the backup just can't be decrypted here. Its stored bytes can still be verified. */
 function isUnopened(error: unknown): boolean {
   return isClusterBackupError(error) && UNOPENED.includes(error.code);
 }
 
-/** Verifies a backup of a vault and keeps the result in its manifest, where that can be written. */
+/** Verifies a backup in a vault, and saves the result in its manifest if possible. */
 export async function verifyBackup(
   stored: BackupSource,
   parts: CheckParts,
@@ -44,7 +44,7 @@ export async function verifyBackup(
     await parts.vault.update(source.backup.manifest.id, (manifest) => ({
       ...manifest,
       verification: result.verification,
-      // An adopted encrypted file tells what is in it only once it has been opened.
+      // The contents of an imported encrypted file are known only once it is decrypted.
       ...(result.error === undefined && {
         snapshot: result.report.identity,
         counts: result.report.counts,
@@ -58,7 +58,7 @@ export async function verifyBackup(
   return result;
 }
 
-/** An adopted file that was written over since is checked for what it is now. */
+/** Imports a file again if it was overwritten, so that its current contents are verified. */
 async function takenUp(
   source: BackupSource,
   { vault, ...parts }: CheckParts,
@@ -76,8 +76,8 @@ async function takenUp(
 }
 
 /**
- * Reads a backup to its end; where it can't be opened here, its stored bytes are checked instead. For checks on schedule:
- * what can't be kept would be read again and again, so that it is an error; the damage, where there is any.
+ * Verifies a backup on schedule, or only its checksum if it can't be decrypted here. A result that can't be saved is an
+ * error, because the backup would be read again and again. If damage was found, that is the error.
  */
 export async function checkBackup(
   stored: BackupSource,
@@ -99,8 +99,8 @@ export async function checkBackup(
 }
 
 /**
- * Checks a backup of a vault that can't be opened here by the sum and the size of what lies on the disk, and keeps the
- * result in its manifest. Damage that was found inside it before stays: unchanged bytes are as damaged as they were.
+ * Verifies only the checksum and size of a backup's file, and saves the result in its manifest. Damage that was found
+ * inside it earlier remains, because the bytes are unchanged.
  */
 async function verifyStored(
   source: BackupSource,
@@ -122,7 +122,7 @@ async function verifyStored(
   return { verification, error: damage ?? foundBefore(source.name, verification) };
 }
 
-/** The bytes are what they were: so is what was known of what is in them. */
+/** Returns the result for an unchanged file, which keeps any damage that was found inside it. */
 function unchanged(before: Verification | undefined, at: string): Verification {
   const isInside = before?.result === 'damaged' && before.code?.startsWith('verify.') !== true;
   if (isInside) return { ...before, at, by: VERSION };

@@ -14,14 +14,14 @@ import { VERSION } from '../version';
 import { openPlain } from './source';
 import type { StoredSource } from './source';
 
-/** What lies in the vault is not what was written there. */
+/** A file in the vault has changed since it was written. */
 export const verifyErrors = errorTable('verify', {
   /** The file's SHA-256 is not the one in its manifest. */
   storedHash: {
     category: 'refused',
     next: 'The file changed after it was written. Use another backup, and check the disk or share.',
   },
-  /** The file has another size than its manifest says. */
+  /** The file's size is not the one in its manifest. */
   storedSize: {
     category: 'refused',
     next: 'The size of the file changed after it was written. Use another backup.',
@@ -42,8 +42,8 @@ export interface VerifyResult {
 }
 
 /**
- * Reads a stored snapshot to its end: checksums, every record decoded, counts. Damage is a result, not an
- * exception; exceptions are for what kept us from looking (cancelled, no passphrase, unreadable disk).
+ * Reads a stored snapshot to its end: verifies checksums, decodes every record and counts them. Damage is returned as a
+ * result. It throws only if it can't read the snapshot (cancelled, no passphrase, unreadable disk).
  */
 export async function verifySource(
   source: StoredSource,
@@ -90,7 +90,7 @@ export async function verifySource(
 }
 
 /**
- * Compares what lies on disk with what the manifest says.
+ * Compares a file's size and checksum with its manifest.
  *
  * @throws `verify.storedSize`, `verify.storedHash`
  */
@@ -110,11 +110,11 @@ export function checkStored(
 }
 
 /**
- * Reads what lies on the disk, without opening it.
+ * Compares a stored file with its manifest, without decrypting it.
  *
  * @param phase for the progress
- * @returns what is wrong with it
- * @throws what keeps it from being read
+ * @returns the damage, if any
+ * @throws if the file can't be read
  */
 export async function damageOf(
   source: StoredSource,
@@ -142,7 +142,7 @@ export async function damageOf(
   }
 }
 
-/** What a manifest says of damage that was found so. */
+/** Returns the manifest's entry for damage that `findStoredDamage` found. */
 export function damagedAt(at: string, { code, message }: ErrorInfo): Verification {
   return { at, by: VERSION, result: 'damaged', of: 'stored', code, message };
 }
@@ -154,12 +154,11 @@ export function storedSizeError(file: string, bytes: number, written: number) {
   });
 }
 
-/** Errors that say "these bytes are not whole", as opposed to "we could not look". */
+/** Whether an error means that the data is damaged, and not that it could not be read. */
 function isDamage(error: unknown): boolean {
   return isClusterBackupError(error) && isDamageCode(error.code);
 }
 
-/** Whether an error's code says that the bytes are not whole. */
 export function isDamageCode(code: string): boolean {
   return code.startsWith('snapshot.') || code.startsWith('verify.') || code === 'openpgp.damaged';
 }

@@ -2,12 +2,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isClusterBackupError, toErrorInfo } from '../errors';
 import type { Log, Vault, VaultLock, RunContext } from '../ports';
 
-/** What says that nothing can be written to a vault now, whatever it holds. */
+/** The error reasons that mean that a vault can't be written now. */
 const UNWRITABLE = ['diskFull', 'quota', 'notWritable', 'ioFailed', 'notMounted'];
-/** How long (ms) a share is waited for that does not answer. */
+/** How long to wait for a share that does not respond. */
 const PATIENCE_MS = 30_000;
 
-/** Whether it was only that a vault is full, read-only or out of reach. */
+/** Whether the error only means that a vault is full, read-only or unreachable. */
 export function isUnwritable(error: unknown): boolean {
   return (
     isClusterBackupError(error) && UNWRITABLE.some((reason) => error.code === `vault.${reason}`)
@@ -15,10 +15,10 @@ export function isUnwritable(error: unknown): boolean {
 }
 
 /**
- * Writes to a vault what is worth having and no reason to fail: where it can't be written, the log says so.
+ * Writes optional data to the vault. If the vault can't be written, it only logs a warning.
  *
- * @param without what it means that it is not written, as a sentence
- * @returns undefined where it could not be written
+ * @param consequence a sentence for the warning
+ * @returns undefined if nothing was written
  */
 export async function whereWritable<T>(
   writing: Promise<T>,
@@ -45,8 +45,8 @@ export async function whereWritable<T>(
 }
 
 /**
- * The cluster's lock for work that needs no more of the vault than that: a restore, a deletion that makes room. A vault
- * that is full, read-only or away, from the start or from some moment on, does not keep anybody from it.
+ * Takes the cluster's lock for work that needs no other writes to the vault: a restore, or a deletion that frees space.
+ * The work is not blocked if the vault is, or becomes, full, read-only or unreachable.
  *
  * @throws `vault.locked`
  */
@@ -62,7 +62,7 @@ export async function lockWhereWritable(
   const lock = await whereWritable(locking, unlocked, log, patience);
   const lost = new AbortController();
   if (lock === undefined) {
-    // One that comes late is let go of.
+    // Release the lock if it arrives after the timeout.
     locking.then((late) => late.release()).catch(() => undefined);
     return { signal: lost.signal, release: () => Promise.resolve() };
   }

@@ -15,7 +15,7 @@ import type {
 import type { ClusterParts } from './context';
 import { pipeToWriter, readAhead } from './streams';
 
-/** What of a backup is known once its bytes lie in the vault. */
+/** What is known about a backup once its bytes are in the vault. */
 export interface Written {
   report: SnapshotReport;
   /** SHA-256 of the plain content. */
@@ -23,12 +23,12 @@ export interface Written {
   keyIds: string[];
 }
 
-/** By then the cluster has been asked, and works on its snapshot. */
+/** By this time the request has been sent, and the cluster is making its snapshot. */
 const ASKED_BY_THEN_MS = 400;
-/** How far the vault may be ahead of the check. */
+/** How far writing may be ahead of verifying. */
 const AHEAD_BYTES = 1 << 20;
 
-/** Checks what comes, encrypts it as the cluster's entry says, and writes it; the caller commits. */
+/** Verifies the incoming bytes, encrypts them as configured, and writes them. The caller commits. */
 export async function writePlain(
   parts: ClusterParts,
   asked: Promise<BackupSource>,
@@ -37,18 +37,18 @@ export async function writePlain(
 ): Promise<Written> {
   const { encryptor, encryption } = parts;
   const checker = parts.format.checker();
-  // What is stored as it is needs no sum of its own.
+  // Unencrypted content has the checksum of the stored file, so it needs no second hash.
   const content = encryption.kind === 'none' ? undefined : createHash('sha256');
   let report: SnapshotReport | undefined;
   let arrived = 0;
 
-  // The end of the content is passed on only after the check: what is damaged never looks finished.
+  // The stream ends only after the verification, so that a damaged backup never looks complete.
   async function* checked(): AsyncGenerator<Uint8Array> {
     const source = await asked;
     for await (const chunk of readAhead(source.stream) as AsyncIterable<Uint8Array>) {
       throwIfCancelled(context.signal);
       arrived += chunk.length;
-      // Unpacking goes on in another thread while this one hashes.
+      // Another thread unpacks while this one hashes.
       const taken = source.report === undefined ? checker.push(chunk) : undefined;
       content?.update(chunk);
       await taken;
@@ -66,7 +66,7 @@ export async function writePlain(
       const written = parts.format.borrows === true ? giveBack : undefined;
       await pipeToWriter(plain, writer, context.signal, written);
     } else {
-      // Deriving a key keeps the processor busy for a moment: the cluster is asked before.
+      // Deriving a key blocks the processor for a moment, so let the request to the cluster go out first.
       await Promise.race([asked.catch(() => undefined), sleep(ASKED_BY_THEN_MS)]);
       const encrypted = await encryptor.encrypt(plain, encryption);
       keyIds = encrypted.keyIds;
@@ -82,7 +82,7 @@ export async function writePlain(
 }
 
 /**
- * Stores an OpenPGP message as it comes, and opens it on the way: nothing counts as a backup that was not read.
+ * Stores an OpenPGP message unchanged, and decrypts it in parallel: every backup is verified before it counts.
  *
  * @throws `core.needsPassphrase`, `openpgp.*`, `snapshot.*`
  */
@@ -95,7 +95,7 @@ export async function writeSealed(
   const checker = parts.format.checker();
   const content = createHash('sha256');
   const message = new PassThrough({ highWaterMark: AHEAD_BYTES });
-  // Who opens it may end before all of it was written: what there is to say is said by `reading`.
+  // The decryption may end before everything is written. `reading` reports its errors.
   message.on('error', () => undefined);
   let room = (): void => undefined;
   for (const event of ['drain', 'close']) message.on(event, () => room());
@@ -114,7 +114,7 @@ export async function writeSealed(
   };
   let cancel: () => void = () => undefined;
   const cancelled = new Promise<void>((resolve) => (cancel = resolve));
-  // A check that is stuck does not keep a cancel waiting.
+  // A stuck verification must not delay a cancellation.
   const reading = Promise.race([
     read(),
     cancelled.then((): never => {
@@ -133,14 +133,14 @@ export async function writeSealed(
           if (message.destroyed || !message.writableNeedDrain) resolve();
         });
       }
-      // Only a message that can't be opened, or holds no sound backup, is let go before its end.
+      // The message is destroyed early only if it can't be decrypted or is damaged.
       if (message.destroyed) await reading;
       context.progress(progressOf(source, arrived));
       yield chunk;
     }
     throwIfCancelled(context.signal);
     message.end();
-    // The end is passed on only after the check.
+    // The stream ends only after the verification.
     await reading;
   }
   const stop = () => {

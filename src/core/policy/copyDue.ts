@@ -2,12 +2,12 @@ import { defined } from '../defined';
 import type { CopyTarget } from '../config/policy';
 import type { PolicyBackup } from './policyBackup';
 
-/** How long (ms) a copy may take before it counts as overdue: that of a large backup by a slow line takes hours. */
+/** How long a copy may take before it is overdue. A large backup takes hours on a slow connection. */
 export const COPY_GRACE_MS = 6 * 3_600_000;
 
 /**
- * Places that have no copy of the newest good backup, which every policy keeps there. None where the platform stores the
- * backups: they can't be copied.
+ * Returns the locations that lack the newest usable backup, which every policy keeps. Backups on a platform are
+ * ignored, because they can't be copied.
  */
 export function placesWithoutNewest(
   copies: readonly CopyTarget[] | undefined,

@@ -4,21 +4,21 @@ import { isSound } from '../retention/guards';
 import type { Rhythm } from '../schedule/moments';
 import type { PolicyBackup } from './policyBackup';
 
-/** What lies at a place of copies and will, as far as the vault knows of it. */
+/** The current and future copies at a location, according to the vault's records. */
 export interface CopyForecast {
   to: string;
-  /** How long they stay there is said for the place alone. */
+  /** The location has its own retention. */
   own: boolean;
-  /** Once what is missing there now was copied. */
+  /** Includes the copies that are still missing. */
   count: number;
   bytes: number;
-  /** The most that they take within the time. */
+  /** The highest total size during the forecast, in bytes. */
   most: number;
 }
 
 /**
- * What will lie at each place of copies, by `forecastVault`: the policy makes the backups, and the place's own rule or the
- * policy says how long their copies stay. Nobody asks the place, so copies whose backup has gone from the vault are not in it.
+ * Forecasts the copies at each location with `forecastVault`, using the location's own retention or else the policy's.
+ * The locations are not contacted, so copies of backups that are no longer in the vault are not included.
  */
 export function forecastCopies(
   copies: readonly CopyTarget[],
@@ -29,7 +29,7 @@ export function forecastCopies(
   return copies.map(({ to, keep }) => {
     const copied = backups.flatMap((one): PolicyBackup[] => {
       if (isSound(one)) return [one];
-      // What became of the vault's file is not that of its copy.
+      // A copy is not affected by damage to, or loss of, the vault's file.
       return one.copies?.includes(to) === true ? [{ ...one, missing: false, check: 'ok' }] : [];
     });
     const there = forecastVault(policy, copied, from, until, { key, keep }).backups;

@@ -5,7 +5,7 @@ import type { RetentionStop } from '../retention/guards';
 import type { VaultRetention } from '../config/policy';
 import type { PolicyBackup } from './policyBackup';
 
-/** What counts for a cluster: its own fields over the file's. */
+/** Returns the policy that applies to a cluster: its own fields override the file's. */
 export function effectivePolicy({
   own,
   inherited,
@@ -16,7 +16,7 @@ export function effectivePolicy({
   return own === undefined && inherited === undefined ? undefined : { ...inherited, ...own };
 }
 
-/** Backups that a policy lets go of at once; those that only a guard keeps, too. */
+/** Returns the backups that a policy would delete now, including those that only a guard keeps. */
 export function goingNow(
   policy: VaultRetention | undefined,
   backups: readonly PolicyBackup[],
@@ -32,10 +32,10 @@ export function goingNow(
 }
 
 /**
- * Tells clusters apart where policies are carried out: the same for the agent, the editor and the command line, so
- * that all of them mean the same moments.
+ * Returns a cluster's unique key. The agent, the editor and the command line all use it, so that they compute the same
+ * scheduled times.
  *
- * @param cluster `vault`: the absolute folder of its vault
+ * @param cluster `vault` is an absolute folder
  */
 export function policyKey({ vault, name }: { vault: string; name: string }): string {
   return JSON.stringify([vault, name]);

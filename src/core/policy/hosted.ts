@@ -5,7 +5,7 @@ import type { RetentionDecisions } from '../retention/decide';
 import type { VaultRetention } from '../config/policy';
 import type { PolicyBackup } from './policyBackup';
 
-/** Whether backups of a mode, the system's first where none is named, stay on the platform. */
+/** Whether backups of a mode are stored on the platform. Default: the first mode. */
 export function isHostedMode(
   { definition }: { definition: SystemDefinition },
   mode: string | undefined,
@@ -27,7 +27,7 @@ export function whyNotCopied(
     : `${title} stores its backups on the platform and does not offer them for download, so they can't be copied.`;
 }
 
-/** Why backups on a platform are none of ours to delete; undefined where they may be. */
+/** Returns why we can't delete backups on a platform, or undefined if we can. */
 export function whyNothingGoesThere({ title, capabilities }: SystemDefinition): string | undefined {
   const { hosted, retention } = capabilities;
   if (retention === true) return 'the platform deletes it according to its own settings';
@@ -35,16 +35,16 @@ export function whyNothingGoesThere({ title, capabilities }: SystemDefinition): 
   return undefined;
 }
 
-/** Platforms keep no more of ours than a name: `auto-<interval>-<UTC yymmddhhmmss>`. */
+/** Platforms store only a name for us, so it encodes the schedule: `auto-<interval>-<UTC yymmddhhmmss>`. */
 const SCHEDULED = /(?:^|-)auto-([1-9]\d{0,3}[smhdwMy])-((?:\d\d){6})(?=$|[-.])/;
 
-/** The label of a backup that a schedule has a platform make: fits every system's rule of labels. */
+/** Returns the label for a scheduled backup on a platform. It is valid for every cluster type. */
 export function scheduledLabel(schedule: string, now: Date): string {
   const time = now.toISOString().slice(2, 19).replace(/[-T:]/g, '');
   return `auto-${schedule}-${time}`;
 }
 
-/** Which schedule of ours had it made, and when by the clock of the agent; undefined where none did. */
+/** Returns which of our schedules made a backup, and when by the agent's clock. Undefined if none did. */
 export function scheduledBy({ name }: HostedBackup): { schedule: string; at: number } | undefined {
   const [, schedule, time] = SCHEDULED.exec(name) ?? [];
   if (schedule === undefined || time === undefined) return undefined;
@@ -54,8 +54,8 @@ export function scheduledBy({ name }: HostedBackup): { schedule: string; at: num
 }
 
 /**
- * A backup on a platform as a policy sees it; undefined where the platform does not say when it was made.
- * The end of the named second counts, so that none looks older than the moment it was planned for.
+ * Converts a backup on a platform for policies. Returns undefined if its creation time is unknown. The end of the
+ * label's second is used, so that no backup looks older than its scheduled time.
  */
 export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup | undefined {
   const { id, automated, state, bytes = 0, group, mode } = backup;
@@ -67,7 +67,7 @@ export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup | undefin
     created,
     scheduled: ours !== undefined || automated === true,
     pinned: false,
-    // What the platform says of it is all there is to go by.
+    // The platform's state is the only information available.
     check: state === 'ready' ? 'ok' : state === 'failed' ? 'damaged' : 'none',
     ...(state === 'failed' && { failed: true }),
     missing: false,
@@ -78,12 +78,11 @@ export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup | undefin
 }
 
 /**
- * What a policy says of the backups on a platform: a pure function of what the platform lists, policy and
- * clock. Only what a schedule of ours had made there is judged, told by its name; all else is the platform's and other
- * people's, and stays.
+ * Decides which backups on a platform to keep: a pure function of the listing, the policy and the clock. Only backups
+ * that our schedules made, recognized by name, can be deleted. All others are kept.
  *
- * @returns decisions in the order of `backups`; `holds` may be `unready` as well: the platform is working on it
- * @throws RangeError where the policy's time zone is none
+ * @returns decisions in the order of `backups`; `holds` can also be `unready`, while the platform works on the backup
+ * @throws RangeError if the policy's time zone is invalid
  */
 export function decideHosted(
   definition: SystemDefinition,

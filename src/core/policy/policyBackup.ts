@@ -1,42 +1,42 @@
 import { defined } from '../defined';
 import type { Backup } from '../model';
 
-/** What a policy has to know of a backup. Plain data. */
+/** The facts about a backup that a policy needs. Plain data. */
 export interface PolicyBackup {
   id: string;
-  /** When it was begun: milliseconds since 1970. */
+  /** When the backup started, in milliseconds since 1970. */
   created: number;
-  /** Made by a schedule; else by hand, where adopted files belong, or before a restore. */
+  /** False for manual, imported and safety backups. */
   scheduled: boolean;
   /** Made before a restore. */
   safety?: true;
-  /** Something of the cluster was left out by choice. */
+  /** Part of the cluster was deliberately left out. */
   part?: true;
   pinned: boolean;
-  /** When it was last restored from: milliseconds since 1970. */
+  /** When the backup was last restored, in milliseconds since 1970. */
   restored?: number;
-  /** What the last check found; `none`: it was never checked. */
+  /** The result of the last verification; `none` if there was none. */
   check: 'ok' | 'damaged' | 'none';
-  /** When that was: milliseconds since 1970. */
+  /** The time of the last verification, in milliseconds since 1970. */
   checked?: number;
-  /** What it lacks though it was asked for, by its ids: such a backup never counts as the last good one. */
+  /** The IDs of requested objects that are missing. Such a backup never counts as the last good one. */
   incomplete?: readonly string[];
-  /** A platform could not finish it: its moment is still without a backup. */
+  /** The platform could not finish the backup, so its scheduled time still needs one. */
   failed?: true;
-  /** The manifest is there and its file is not. */
+  /** The manifest exists without its file. */
   missing: boolean;
   bytes: number;
-  /** When its restore was rehearsed last (milliseconds since 1970), and whether it went well. */
+  /** The time (milliseconds since 1970) and result of the last rehearsal. */
   rehearsed?: { at: number; isGood: boolean };
-  /** Addresses of the places that have a copy. */
+  /** The addresses of the locations that have a copy. */
   copies?: readonly string[];
-  /** Stored by the platform, which nobody can copy from: only what is in the vault is copied. */
+  /** Stored on the platform, so it can't be copied. */
   hosted?: true;
-  /** Only backups that hold alike are compared by their size: format, mode, what was taken, what is missing. */
+  /** Sizes are compared only between backups with the same key: format, mode, scope, encryption and missing objects. */
   alike: string;
 }
 
-/** A backup of a vault as a policy sees it. */
+/** Converts a backup in a vault for policies. */
 export function policyBackup({ manifest, state }: Backup): PolicyBackup {
   const { id, created, origin, pin, restored, verification, bytes } = manifest;
   const { format, mode, scope, incomplete, encryption } = manifest;
@@ -61,17 +61,14 @@ export function policyBackup({ manifest, state }: Backup): PolicyBackup {
   };
 }
 
-/**
- * What has been checked. Stored bytes that are as they were tell as much as was known of them before: of a file that was
- * never opened, nothing.
- */
+/** A matching checksum adds no knowledge about the contents: a file that was never decrypted stays unverified. */
 function checkOf({ verification, sha256 }: Backup['manifest']): PolicyBackup['check'] {
   if (verification === undefined) return 'none';
   const { result, of } = verification;
   return result === 'ok' && of === 'stored' && sha256.content === undefined ? 'none' : result;
 }
 
-/** Whether something was left out by choice; a choice of parts says itself where it was none. */
+/** Whether the scope deliberately leaves something out. */
 export function isPart(scope: Backup['manifest']['scope']): boolean {
   return (scope?.only ?? []).length > 0 || (scope?.parts !== undefined && scope.whole !== true);
 }

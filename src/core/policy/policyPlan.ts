@@ -10,30 +10,29 @@ import type { PolicyBackup } from './policyBackup';
 
 /** A change of a cluster's policy, before it is written. */
 export interface PolicyPlan {
-  /** The configuration's text as it was read, and as it will be. */
+  /** The text of the configuration before and after the change. */
   before: string;
   after: string;
-  /** What has to be known. */
   items: PlanLine[];
-  /** Ids of backups that go with the next prune, and would not without the change. */
+  /** The IDs of the backups that the next prune deletes only because of this change. */
   goes: string[];
 }
 
-/** Another policy for a cluster. */
+/** A new policy for a cluster. */
 export interface PolicyChange {
-  /** The configuration's. */
+  /** The text of the configuration. */
   text: string;
   cluster: string;
-  /** All that its entry says itself. */
+  /** All editable fields that the cluster sets itself. */
   edited: EditedPolicy;
   system: SystemDefinition;
 }
 
 /**
- * Plans a change of what a cluster's entry says of its policy; changes nothing.
+ * Plans a change of a cluster's policy. Changes nothing.
  *
- * @param backups those there are; undefined where none is deleted by a policy, or none could be read
- * @throws `config.invalid` where the policy, as it is or as it would be, can't be read
+ * @param backups the existing backups; undefined if a policy can't delete them, or they could not be read
+ * @throws `config.invalid` if the current or the new policy is invalid
  */
 export function planPolicy(
   { text, cluster, edited, system }: PolicyChange,

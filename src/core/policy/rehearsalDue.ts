@@ -2,12 +2,12 @@ import type { PolicyConfig } from '../config/policy';
 import { addInterval, parseInterval } from '../retention/interval';
 import type { PolicyBackup } from './policyBackup';
 
-/** From this part of the time on one is due, so that it is not overdue while it goes on. */
+/** A rehearsal is due after this fraction of its interval, so that it does not become overdue while it runs. */
 const DUE_FROM = 3 / 4;
 
-/** How the rehearsals of a cluster's restore stand. */
+/** The state of a cluster's restore rehearsals. */
 export interface RehearsalState {
-  /** The newest good backup: the one to rehearse with. */
+  /** The newest usable backup, which is the one to rehearse. */
   newest: PolicyBackup;
   isDue: boolean;
   isOverdue: boolean;
@@ -15,7 +15,7 @@ export interface RehearsalState {
   last?: PolicyBackup;
 }
 
-/** @returns undefined where none is asked for, or there is no backup to rehearse with */
+/** @returns undefined if no rehearsals are configured, or there is no backup to rehearse */
 export function rehearsalState(
   drill: PolicyConfig['drill'],
   backups: readonly PolicyBackup[],

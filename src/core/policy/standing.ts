@@ -12,44 +12,44 @@ import { COPY_GRACE_MS, placesWithoutNewest } from './copyDue';
 import { rehearsalState } from './rehearsalDue';
 import type { PolicyBackup } from './policyBackup';
 
-/** Something that a person should see about a cluster's backups. */
+/** A problem with a cluster's backups. */
 export interface StandingLine {
   severity: 'warning' | 'bad';
   /** Stable: `noBackup`, `missed`, `damaged`, `missing`, `incomplete`, `checkOverdue`, `notCopied`, `rehearsalFailed`, `rehearsalOverdue`, `unverified`, `pruneStopped`, `failed`. */
   code: string;
   text: string;
   next: string;
-  /** The backup that it is about. */
+  /** The ID of the affected backup. */
   id?: string;
 }
 
-/** How the backups of a cluster stand: what tree, status bar, metrics and notices tell. */
+/** The status of a cluster's backups, for the tree, the status bar, metrics and notifications. */
 export interface Standing {
-  /** `none`: nothing is asked for (no policy), so nothing can be missed. */
+  /** `none`: there is no policy, so nothing can be missed. */
   state: 'good' | 'warning' | 'bad' | 'none';
   /** Worst first. */
   lines: StandingLine[];
-  /** Of the newest one that was verified and lies there: milliseconds since 1970. */
+  /** When the newest complete, verified backup was made, in milliseconds since 1970. */
   newest?: number;
-  /** When the next one is planned. */
+  /** When the next backup is scheduled. */
   next?: number;
 }
 
-/** What is known beside the backups: of the last run, from whoever runs the schedule. */
+/** The state of the last run, from the process that runs the schedule. */
 export interface LastRun {
-  /** How the last one failed; left out where it went well or none ran. */
+  /** Absent if the last run succeeded, or there was none. */
   failure?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
-  /** One runs now, so that none is missed yet. */
+  /** A backup is running, so none counts as missed yet. */
   running?: boolean;
 }
 
 /**
- * How backups stand under a policy.
+ * Returns the status of backups under a policy.
  *
- * Where there is no backup at all, nothing tells how long that has been so: it is a warning, and bad from the first run
- * on that failed.
+ * Without any backup, it is unknown how long one has been missing. That is a warning, and becomes bad once a run has
+ * failed.
  *
- * @param key as in `dueOf`
+ * @param key see `backupDueOf`
  */
 export function standingOf(
   policy: PolicyConfig | undefined,
@@ -81,12 +81,12 @@ export function standingOf(
   };
 }
 
-/** Whether a backup can stand for the cluster: known to be good, and whole. */
+/** Whether a backup is verified, present and complete. */
 function isLastGood({ check, missing, incomplete }: PolicyBackup): boolean {
   return check === 'ok' && !missing && incomplete === undefined;
 }
 
-/** Of the newest one only: those before have been told of when they were made. */
+/** Only for the newest backup. Older ones were reported when they were made. */
 function incompleteLines([newest]: readonly PolicyBackup[]): StandingLine[] {
   if (newest?.incomplete === undefined) return [];
   const { id, created, incomplete } = newest;
@@ -135,7 +135,7 @@ function runLines(
   return lines;
 }
 
-/** Each damaged or missing backup; bad where the newest one is. */
+/** One line for each damaged or missing backup. It is bad if that is the newest. */
 function fileLines(past: readonly PolicyBackup[]): StandingLine[] {
   return past.flatMap(({ id, check, missing, created }, index): StandingLine[] => {
     if (check !== 'damaged' && !missing) return [];
@@ -184,7 +184,7 @@ function checkLines(
   return lines;
 }
 
-/** A copy that did not come in time is told like a backup that did not. */
+/** Reports an overdue copy like an overdue backup. */
 function copyLines(
   { copies }: PolicyConfig,
   past: readonly PolicyBackup[],
@@ -220,7 +220,7 @@ function rehearsalLines(
   return [{ severity: 'warning', code: 'rehearsalOverdue', text, next }];
 }
 
-/** What the newest backup's own line does not say already. */
+/** Reports only the stop that no other line about the newest backup covers. */
 function pruneLines(
   policy: PolicyConfig,
   backups: readonly PolicyBackup[],

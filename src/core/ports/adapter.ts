@@ -22,91 +22,89 @@ export interface RestoreCheck {
   found: number | undefined;
 }
 
-/** What every adapter does. */
+/** The methods of every adapter. */
 export interface AdapterBase {
-  /** Asks the cluster how it is. Throws where it can't be reached or denies us. */
+  /** Returns the cluster's status. Throws if the cluster is unreachable or denies access. */
   status(context: RunContext): Promise<ClusterStatus>;
   /**
-   * Starts a backup that comes into the vault; the stream fails if the cluster cuts it. Refuses by an error of category
-   * `refused`. Left out where every mode is `hosted`.
+   * Starts a backup for the vault. The stream fails if the cluster cuts it off. A refusal is an error of category
+   * `refused`. Absent if every mode is `hosted`.
    */
   backup?(request: BackupRequest, context: RunContext): Promise<BackupSource>;
-  /** What that backup would do, asked of the cluster and changing nothing; capability `announces`. */
+  /** Asks the cluster what that backup would do, and changes nothing. Capability `announces`. */
   planBackup?(request: BackupRequest, context: RunContext): Promise<BackupPlan>;
-  /** Capability `hosted`. Throws where the entry lacks what it takes. */
+  /** Capability `hosted`. Throws if the cluster's entry lacks a required setting. */
   hosted?(): HostedBackups;
   /** Capability `retention`. */
   retention?(): HostedRetention;
   /**
-   * What *Add Cluster* offers for a field that is picked from a list. The connection holds the answers so far and may
-   * lack every field that is asked later.
+   * Returns the options that *Add Cluster* offers for a list field. The connection has the answers so far, and may lack
+   * all later fields.
    */
   setupOptions?(field: string, context: RunContext): Promise<SetupOption[]>;
-  /** What the cluster holds now; kinds that can't be counted with these rights are left out. */
+  /** Returns the cluster's current counts. Kinds that these credentials can't count are absent. */
   inventory(context: RunContext): Promise<Inventory>;
   /** The cluster's objects, for the tree; capability `contents`. */
   contents?(context: RunContext): Promise<ContentsGroup[]>;
   /**
-   * One object as it is now, in the words in which a backup tells it, for comparing; undefined when it is not there.
-   * Capability `contents`.
+   * Returns the current text of one object in the form that a backup uses, for comparing, or undefined if it does not
+   * exist. Capability `contents`.
    *
    * @param id as in `PlannedChange`
    */
   liveText?(id: string, context: RunContext): Promise<string | undefined>;
-  /**
-   * What a run that was cut off has left for the next one to do, e.g. services to be brought back; asks nobody.
-   */
+  /** Lists the work that an interrupted run left, e.g. services to restart. It does not contact the cluster. */
   interrupted?(): Promise<string[]>;
-  /** Does it, and says what was done. The caller holds the cluster's lock. */
+  /** Finishes that work, and returns messages about it. The caller has the cluster's lock. */
   resume?(context: RunContext): Promise<string[]>;
-  /** Where the walk back from lost quorum stands; capability `recovery`. */
+  /** Returns the state of the recovery from a lost quorum. Capability `recovery`. */
   recovery?(context: RunContext): Promise<Recovery>;
-  /** Takes one step of it, which the person has confirmed. */
+  /** Runs one recovery step, which the user has confirmed. */
   recover?(
     step: string,
     answers: Readonly<Record<string, string>>,
     context: RunContext,
   ): Promise<Recovery>;
-  /** Lets go of connections. */
+  /** Closes all connections. */
   close(): Promise<void>;
 }
 
-/** What a restore as a whole works with. */
+/** The input for restoring a whole snapshot. */
 export interface WholeRequest {
   content: SnapshotReport;
-  /** The backup's; undefined for a file that no vault holds. */
+  /** Undefined for a file that is not in a vault. */
   manifest?: Manifest | undefined;
-  /** Answers to the plan's questions, and codes that the person accepts. */
+  /** The answers to the plan's questions, and the codes that the user accepts. */
   choices: RestoreChoices;
-  /** Secrets that the plan asks for (`PlanLine.asks`), base64. Never kept, never shown. */
+  /** The secrets that the plan asks for (`PlanLine.asks`), in base64. Never stored or shown. */
   payloads: Readonly<Record<string, string>>;
 }
 
 /** The system's own part of a plan. */
 export interface WholePlan {
   items: RestorePlanItem[];
-  /** Why no safety backup of the present state can be made; then none is. */
+  /** Set if no safety backup can be made, with the reason. */
   noSafetyBackup?: string;
-  /** What is there is taken away before the first byte is sent: the backup is read whole once more before that. */
+  /** Existing data is deleted before the first byte is sent, so the whole backup is verified again first. */
   removesFirst?: boolean;
 }
 
-/** An adapter of a system that takes a snapshot as a whole, in place of all it holds. */
+/** The adapter of a system that replaces all its data with a snapshot. */
 export interface WholeAdapter extends AdapterBase {
   backup: NonNullable<AdapterBase['backup']>;
   /** The system's own lines of a restore plan: versions, record types, CA, tokens. */
   planRestore(request: WholeRequest, context: RunContext): Promise<WholePlan>;
   /**
-   * Hands a checked snapshot to the cluster. Sent once, never repeated by itself.
-   * @param size bytes of the stream, where known
+   * Sends a verified snapshot to the cluster. It is never retried automatically.
+   * @param size the bytes of the stream, if known
    */
   restore(
     request: WholeRequest & { stream: Readable; size: number | undefined },
     context: RunContext,
   ): Promise<void>;
   /**
-   * Waits until the cluster answers again and compares what it holds with the snapshot.
-   * @param secrets replace the cluster's own where the restore brought other tokens back
+   * Waits until the cluster responds again, and compares its contents with the snapshot.
+   * @param secrets replace the cluster's secrets if the restore brought back other tokens
    */
   checkRestored(
     request: WholeRequest,
@@ -115,45 +113,47 @@ export interface WholeAdapter extends AdapterBase {
   ): Promise<RestoreCheck[]>;
 }
 
-/** What a restore object by object works with. */
+/** The input for restoring single objects. */
 export interface ItemisedRequest {
   content: SnapshotReport;
   choices: RestoreChoices;
-  /** What the backup can't hold and the person gave, base64, by the id of the change. Never kept, never shown. */
+  /**
+   * Values that the backup can't contain and the user gave, in base64, by the ID of the change. Never stored or shown.
+   */
   payloads: Readonly<Record<string, string>>;
 }
 
 export interface ItemisedPlan {
-  /** What has to be known; a blocker stops the whole restore. */
+  /** A blocker stops the whole restore. */
   items: RestorePlanItem[];
   /** In the order in which they are carried out. */
   changes: PlannedChange[];
-  /** What a safety backup has to hold so that everything the chosen changes touch can be put back. */
+  /** The scope of a safety backup that can undo all chosen changes. */
   safety?: BackupScope;
-  /** What was read for it that may serve a plan with other choices. */
+  /** Reads that a plan with other choices can reuse. */
   looks?: Looks;
 }
 
 /** An adapter of a system that is restored object by object. */
 export interface ItemisedAdapter extends AdapterBase {
   backup: NonNullable<AdapterBase['backup']>;
-  /** `applyChanges` compares what it reads with the report of the check: the sum of the file is not taken once more. */
+  /** `applyChanges` compares what it reads with the verification's report, so the file is not hashed again. */
   comparesContent?: true;
   /**
-   * @param request `open` gives the backup's plain bytes from their beginning; destroy what is not read to its end.
-   *   `looks` are those of a plan before, which need not be read again while they are fresh; a plan that is carried out
-   *   is made without them
+   * @param request `open` returns the backup's plain bytes from the start; destroy a stream that is not read to its
+   *   end. `looks` are the cached reads of an earlier plan, usable while fresh. The plan that is carried out is made
+   *   without them
    */
   planChanges(
     request: ItemisedRequest & { open: () => Promise<Readable>; looks?: Looks | undefined },
     context: RunContext,
   ): Promise<ItemisedPlan>;
   /**
-   * Carries out the chosen changes while the backup streams by, and compares afterwards. The stream ends only when all
-   * of it has been checked: what depends on everything else comes last. A second run does what is still missing.
+   * Carries out the chosen changes while the backup streams by, and compares afterwards. The stream ends only after all
+   * of it is verified, so do last what depends on everything else. A second run does what is still missing.
    *
-   * @returns what became of each chosen change, also when some failed: it throws only where nothing could be begun
-   *   or the person cancelled
+   * @returns the result of each chosen change, even if some failed. It throws only if nothing could be started, or the
+   *   user cancelled
    */
   applyChanges(
     request: ItemisedRequest & { stream: Readable; changes: readonly PlannedChange[] },
@@ -162,8 +162,8 @@ export interface ItemisedAdapter extends AdapterBase {
 }
 
 /**
- * An adapter of a platform that keeps its backups itself: they are listed, made, restored and deleted there by
- * their ids. What it may put into a vault beside that is an export (`Capabilities.exports`), which nothing restores.
+ * The adapter of a platform that stores its own backups, which are listed, made, restored and deleted there by ID. It
+ * may also write exports (`Capabilities.exports`) to a vault, which can't be restored.
  */
 export interface HostedAdapter extends AdapterBase {
   hosted(): HostedBackups;
@@ -171,7 +171,7 @@ export interface HostedAdapter extends AdapterBase {
 
 export type Adapter = WholeAdapter | ItemisedAdapter | HostedAdapter;
 
-/** Tells how a restore goes. A system that can be restored both ways goes thing by thing where some were chosen. */
+/** Whether a restore goes object by object. A system that supports both ways does so if objects were chosen. */
 export function isItemised(
   adapter: Adapter,
   { only }: Pick<RestoreChoices, 'only'> = {},
@@ -179,12 +179,12 @@ export function isItemised(
   return 'planChanges' in adapter && (!('planRestore' in adapter) || only !== undefined);
 }
 
-/** Whether what the vault holds of it can be restored at all. */
+/** Whether this system can restore backups from a vault. */
 export function restoresFromVault(adapter: Adapter): adapter is WholeAdapter | ItemisedAdapter {
   return isItemised(adapter) || 'planRestore' in adapter;
 }
 
-/** A value of *Add Cluster* that a cluster offers. */
+/** A value that a cluster offers in *Add Cluster*. */
 export interface SetupOption {
   value: string;
   label: string;

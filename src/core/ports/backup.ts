@@ -7,16 +7,16 @@ import type { SnapshotReport } from './snapshot';
 /** The choices as an adapter gets them. */
 export interface BackupRequest extends BackupChoices {
   mode: string;
-  /** How the cluster's backups are encrypted, for a system that can do it itself. */
+  /** The configured encryption, for a system that can encrypt by itself. */
   encryption?: EncryptionRequest | undefined;
 }
 
-/** Bytes on their way from a cluster, and what the cluster said about them. */
+/** The stream of a backup from a cluster, with what the cluster reported about it. */
 export interface BackupSource {
   stream: Readable;
   /** Product version as the cluster reports it. */
   systemVersion?: string;
-  /** Bytes to expect, where the system says; may become known on the way. */
+  /** The expected bytes, if the system reports them. May be set while streaming. */
   size?: number | undefined;
   /**
    * Lasting remarks for the manifest, e.g. "answered by a follower 120 ms behind the leader". May grow until the
@@ -24,41 +24,45 @@ export interface BackupSource {
    */
   notes: string[];
   /**
-   * Ids of what was asked for and could not be read, though it might have been (`volume/node1/data`); a note says why.
-   * May grow until the stream has ended. What a system never gives away or a person left out is a note only.
+   * The IDs of requested objects that should have been readable but were not (`volume/node1/data`), each with a note.
+   * May grow until the stream has ended. Objects that a system never exposes, or that the user left out, get only a
+   * note.
    */
   incomplete?: string[];
   /**
-   * Ids of what a consistent backup had to read while something may have written to it; a note says why. It is there, and
-   * the backup counts as complete. May grow until the stream has ended.
+   * The IDs of objects that a consistent backup read while something may have written to them, each with a note. The
+   * backup still counts as complete. May grow until the stream has ended.
    */
   readLive?: string[];
   /**
-   * The stream is an OpenPGP message already, made with the passphrase asked for. It is stored as it comes, and opened
-   * beside that to be checked.
+   * The stream is already an OpenPGP message, encrypted with the requested passphrase. It is stored unchanged, and
+   * decrypted in parallel to verify it.
    */
   sealed?: boolean;
-  /** What is told while it arrives; left out: that it is being backed up. */
+  /** The phase for the progress. Default: "Backing up". */
   phase?: string;
-  /** Where it comes from, for the manifest: what a later restore has to compare. No secret. */
+  /** Where the backup comes from, stored in the manifest for a later restore to compare. Contains no secrets. */
   origin?: Readonly<Record<string, string>>;
   /**
-   * What the check of the stream found, where the system reads its archive as it writes it: nobody else has to. To be
-   * asked when the stream has ended.
+   * Returns the verification's report, if the system verifies its archive while writing it. The core then skips its own
+   * verification. Call it after the stream has ended.
    *
    * @throws errors of area `snapshot`
    */
   report?(): Promise<SnapshotReport>;
-  /** The system's own rule of a sound backup, where the bytes alone can't tell. Throws an error of area `snapshot`; may add to `notes`. */
+  /**
+   * Applies the system's own validity rule, if the bytes alone are not enough. It throws an error of area `snapshot`,
+   * and may add to `notes`.
+   */
   judge?(report: SnapshotReport): void;
 }
 
 /** What is known of a backup before it starts. Plain data. */
 export interface BackupPlan {
-  /** What happens, what stops, what is not in it; a blocker stops it. */
+  /** What will happen, what is stopped, and what is not included. A blocker stops the backup. */
   items: PlanLine[];
-  /** Which server takes it. */
+  /** The server that makes the backup. */
   on?: string;
-  /** Those that could: chosen from in `BackupRequest.on`. */
+  /** The servers that can be chosen in `BackupRequest.on`. */
   candidates?: { name: string; description: string }[];
 }

@@ -2,34 +2,33 @@ import type { RunContext } from './run';
 import type { SnapshotChecker } from './snapshot';
 
 /**
- * What a backup holds, or a cluster holds now, as one tree. The path of a thing leads back to it and to nothing else; it
- * can be printed and typed. Folders end with `/`. A thing may be called as a folder is, or end with `/` itself: Consul
- * holds `a`, `a/` and `a/b` side by side. `read` means the thing then, and `list` the folder.
+ * The contents of a backup or a live cluster as one tree. Each object has a unique path that can be printed and typed.
+ * Folders end with `/`. An object may have the name of a folder, or end with `/` itself: Consul can have `a`, `a/` and
+ * `a/b` side by side. `find` then returns the object, and `list` the folder.
  */
 export interface Contents {
   /**
-   * A folder, `''` for the top, in the order of the paths. Without its `/` it is found too; where there is no folder of
-   * that name, the page has the thing.
+   * Lists a folder in path order; `''` is the root. The final `/` is optional. If there is no such folder, the page has
+   * the object with that path.
    */
   list(path: string, query: ContentsListQuery): ContentsPage;
-  /** Undefined where there is no such thing. */
   find(path: string): Thing | undefined;
-  /** All things from a path on, in the order of the paths. */
+  /** Iterates over all objects in path order, starting at a path. */
   walk(from?: string): AsyncIterable<Thing, undefined>;
-  /** What stands in the backup file by file; left out where nothing does. `Thing.holds` does not look into it. */
+  /** The files in the backup, if it has any. `ContentsObject.contains` does not search them. */
   readonly files?: StoredFiles;
   /**
-   * Tells whether the backup would contain what has this path, if the cluster had it. Left out if the backup contains
+   * Whether the backup would contain the object at this path, if the cluster had it. Absent if the backup covers
    * everything.
    */
   covers?(path: string): boolean;
 }
 
-/** Files that stay where they are in the backup: what is in them is known only to who reads it once more. */
+/** Files that are not extracted from the backup, so reading them means reading the backup again. */
 export interface StoredFiles {
-  /** Bytes of all of them. */
+  /** Their total size in bytes. */
   readonly size: number;
-  /** In the order in which they lie in the backup. */
+  /** In stored order. */
   list(): Iterable<StoredFile>;
   readonly read: PlainBytes;
 }
@@ -38,31 +37,34 @@ export interface StoredFile {
   readonly path: string;
   /** Bytes. */
   readonly size: number;
-  /** It is stored without its holes, and can't be read as it is. */
+  /** A sparse file is stored without its holes, and can't be read directly. */
   readonly sparse: boolean;
-  /** Another name of the file before it in the list, with the same content. */
+  /** A hard link to the file before it in the list. */
   readonly isFurtherName: boolean;
-  /** What has its path: another thing where it comes a second time. */
+  /** False if a later object has the same path. */
   isCurrent(): boolean;
-  /** Where the bytes lie that fill a buffer. @param at place in the file */
+  /**
+   * Returns the ranges of the backup that fill a buffer.
+   * @param at the position in the file
+   */
   stretches(at: number, into: Buffer): Stretch[];
 }
 
 export interface ContentsQuery {
-  /** `ContentsPage.next` of the page before. */
+  /** `ContentsPage.next` of the previous page. */
   from?: string | undefined;
-  /** Entries at most. */
+  /** The maximum number of entries. */
   limit: number;
 }
 
 export interface ContentsListQuery extends ContentsQuery {
-  /** In the order of the paths when left out. */
+  /** Default: path order. */
   sort?: ContentsSort | undefined;
-  /** With the facts of each thing, and when it was last changed. */
+  /** Includes each object's facts and its last change. */
   facts?: boolean | undefined;
 }
 
-/** By time, folders come first: they have none. */
+/** Folders have no time, so they come first when sorting by time. */
 export interface ContentsSort {
   by: 'name' | 'size' | 'time';
   descending: boolean;
@@ -74,45 +76,48 @@ export interface ContentsPage {
   next?: string;
 }
 
-/** A line of a folder. */
+/** A row in the listing of a folder. */
 export interface ContentsEntry {
   path: string;
-  /** `folder`, or what the system calls such a thing: `key`, `policy`. */
+  /** `folder`, or the system's name for the kind of object: `key`, `policy`. */
   kind: string;
-  /** Bytes of a thing, or of all below a folder. */
+  /** The bytes of an object, or of everything below a folder. */
   size?: number;
-  /** Things in a folder and below it. */
+  /** The number of objects below a folder, at any depth. */
   things?: number;
-  /** Part of it is shown only to who asks for secrets. */
+  /** Part of the content is masked unless secrets are requested. */
   secret?: boolean;
   facts?: Content['facts'];
   changed?: NonNullable<Thing['changed']>;
 }
 
-/** One thing of the tree. What it tells is worked out when it is asked for. */
+/** One object of the tree. Its properties are computed on demand. */
 export interface Thing {
   readonly path: string;
   readonly kind: string;
   /** Bytes of its content. */
   readonly size: number;
   readonly secret: boolean;
-  /** What is known of it besides: flags, when it was last changed. */
+  /** Metadata, such as flags and the last change. */
   readonly facts: Readonly<Record<string, string | number>>;
-  /** The one of the facts that tells when it was last changed: a time in ISO 8601, or a number that grows with time. */
+  /** The fact that shows the last change: a time in ISO 8601, or a number that grows with time. */
   readonly changed: string | number | undefined;
-  /** The same for two things that say the same, also in backups of different versions. */
+  /** Equal for objects with the same content, even in backups of different versions. */
   readonly fingerprint: string;
-  /** Whether its content has these bytes. @param secrets looks in what is masked, too */
+  /**
+   * Whether the content contains these bytes.
+   * @param secrets also searches masked secrets
+   */
   holds(bytes: Buffer, secrets: boolean): boolean;
-  /** @param secrets unmasked */
+  /** @param secrets turns masking off */
   content(secrets: boolean): Promise<Content>;
   /**
-   * Hands on a file of any size, unmasked and block by block: each is only lent. Left out for other things.
+   * Streams a file of any size, unmasked. Each block is valid only during its callback. Absent for other objects.
    *
    * @throws `contents.tooLarge` for a sparse file
    */
   stream?(take: (block: Buffer) => Promise<void>): Promise<void>;
-  /** As the system's own tool writes it out and takes it in; left out where it does neither. */
+  /** Returns the object in the export format of the system's own tool. Absent if there is no such format. */
   exported?(): object;
 }
 
@@ -123,37 +128,42 @@ export interface Content {
   facts: Thing['facts'];
 }
 
-/** A place for plain bytes, out of memory: encrypted, limited, and gone with the process. */
+/**
+ * Temporary storage for plain bytes outside memory. It is encrypted, limited in size, and disappears with the process.
+ */
 export interface Scratch {
-  /** Appends. Not after `append`, whose bytes may still be on their way. @throws `contents.noScratch` */
+  /**
+   * Appends synchronously. Don't call it after `append`, whose bytes may still be pending.
+   * @throws `contents.noScratch`
+   */
   write(bytes: Buffer): void;
   /**
-   * Appends, and writes to the disk while the caller goes on. Resolves when more may come.
+   * Appends in the background. Resolves when more bytes can be accepted.
    *
-   * @throws `contents.noScratch` where the disk is full: what was taken before can still be read, these bytes are not
+   * @throws `contents.noScratch` if the disk is full; earlier bytes can still be read, but these can't
    */
   append(bytes: Buffer): Promise<void>;
-  /** The buffer stays as it is. */
+  /** The returned buffer is never overwritten. */
   read(offset: number, length: number): Buffer;
   close(): void;
 }
 
-/** Checks a backup as every checker does, and keeps what it takes to look inside. */
+/** A checker that also indexes the backup's contents. */
 export interface ContentsReader extends SnapshotChecker {
-  /** After `finish`, and as long as the scratch is open; of a damaged backup what could be read. */
+  /** Valid after `finish`, while the temporary file is open. For a damaged backup, it has what could be read. */
   contents(): Contents;
 }
 
-/** A buffer for the plain bytes of the backup that begin at `from`. */
+/** A buffer to fill with the backup's plain bytes, starting at `from`. */
 export interface Stretch {
   from: number;
   into: Buffer;
 }
 
 /**
- * Fills one buffer after the other; the next is asked for when one is full. They come in the order of the backup.
+ * Fills the ranges one by one, and asks for the next only when one is full. They must be in the order of the backup.
  *
- * @param through set by who goes through nearly all of the backup: is told how far that is, and may stop it
+ * @param through for progress and cancellation, if nearly all of the backup is read
  */
 export type PlainBytes = (
   stretches: Iterable<Stretch> | AsyncIterable<Stretch>,

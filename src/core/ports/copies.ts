@@ -2,18 +2,18 @@ import type { Readable } from 'node:stream';
 import type { RunContext } from './run';
 import type { VaultLock } from './vault';
 
-/** A file as it lies elsewhere. */
+/** A file at a copy location. */
 export interface CopiedFile {
-  /** Below the place, with slashes: `prod/prod-20261220.snap`. */
+  /** Relative to the location, with slashes: `prod/prod-20261220.snap`. */
   name: string;
   bytes: number;
 }
 
-/** A file of this machine that is to lie elsewhere as well. */
+/** A local file to be copied. */
 export interface LocalFile {
   path: string;
   bytes: number;
-  /** Of its bytes: what is another file by now is not copied. */
+  /** The file is not copied if it no longer matches this checksum. */
   sha256: string;
 }
 
@@ -23,42 +23,43 @@ export interface LocalFile {
  */
 export type CopyCheck = 'checksum' | 'readBack';
 
-/** A place elsewhere that holds copies of backups: a bucket, what rclone reaches, another folder. */
+/** A location that stores copies of backups: a bucket, an rclone remote or another folder. */
 export interface CopyStore {
   /**
-   * Keeps others from copying a cluster's backups there meanwhile, where the place can do that, and clears away what a copy
-   * that was cut off has left.
+   * Keeps other processes from copying a cluster's backups to the location, and removes the leftovers of interrupted
+   * copies.
    *
    * @throws `vault.locked`
    */
   lock?(cluster: string): Promise<VaultLock>;
-  /** All files below a folder, or all there are. None where there is no such folder yet. */
+  /** Lists all files below a folder, or in the whole location. Empty if the folder does not exist yet. */
   list(folder: string, signal: AbortSignal): Promise<CopiedFile[]>;
   /**
-   * Puts a file there. Under its name there is nothing before all of it has arrived and its sum was right; what was cut
-   * off is gone on with where the place can do that.
+   * Uploads a file. It appears under its name only once it is complete and its checksum matches. An interrupted upload
+   * is resumed if the location supports that.
    *
    * @returns how the copy was verified; undefined if the location does not report it
-   * @throws `verify.storedHash` where the file is not what it was
+   * @throws `verify.storedHash` if the local file has changed
    */
   put(
     name: string,
     file: LocalFile,
     context: Pick<RunContext, 'signal' | 'progress'>,
   ): Promise<CopyCheck | undefined>;
-  /** Writes a small file, in place of the one before. */
+  /** Writes or replaces a small file. */
   write(name: string, text: string, signal: AbortSignal): Promise<void>;
-  /** From its beginning. */
   read(name: string, signal: AbortSignal): Promise<Readable>;
-  /** What is not there is no error. */
+  /** A missing file is not an error. */
   remove(name: string, signal: AbortSignal): Promise<void>;
   /**
-   * Gives a file another name, without sending it again. The old file is deleted last.
+   * Renames a file without uploading it again. The old file is deleted last.
    *
-   * @throws `copies.denied`, `copies.failed` … if the location can't do this with the file, which then stays
+   * @throws `copies.denied`, `copies.failed` … if the location can't move the file, which then stays
    */
   move?(from: string, to: string, signal: AbortSignal): Promise<void>;
-  /** What the place does with what is there, whatever the policy says: "keeps each file for 30 days (object lock)". */
+  /**
+   * Describes the location's own retention, which overrides the policy: "keeps each file for 30 days (object lock)".
+   */
   rule?(signal: AbortSignal): Promise<string | undefined>;
   close(): void;
 }

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 
-/** A key file as it is: armoured or, as gpg writes it by default, binary. One may hold several keys. */
+/** A key file, armoured or binary (gpg's default). It may contain several keys. */
 export interface KeyFile {
   /** Its path, for messages. */
   path: string;
@@ -15,22 +15,22 @@ export type EncryptionRequest =
   | { kind: 'passphrase'; passphrase: string }
   | {
       kind: 'openpgp';
-      /** Keys that have expired are left out, as long as one is valid. */
+      /** Expired keys are skipped, as long as one key is valid. */
       publicKeys: KeySource[];
-      /** Where none is valid any more, the expired ones are used: a restore does not wait for new keys. */
+      /** Uses expired keys if none is valid, so that a restore does not wait for new keys. */
       evenExpired?: boolean;
     };
 
 export interface DecryptionSecrets {
   passphrase?: string;
-  /** Tried where `passphrase` does not fit: what it was before. */
+  /** Previous passphrases, which are tried if `passphrase` does not work. */
   formerPassphrases?: string[];
   /** Private keys, and the passphrase that opens them. */
   privateKeys?: KeySource[];
   keyPassphrase?: string;
 }
 
-/** What will be, or is, wrong with the keys that a cluster's backups are encrypted for. */
+/** A current or upcoming problem with the keys that backups are encrypted for. */
 export interface EncryptionWarning {
   code: string;
   /** Which key, of which file, and since when: a whole sentence. */
@@ -49,6 +49,6 @@ export interface Encryptor {
   decrypt(encrypted: Readable, secrets: DecryptionSecrets): Promise<Readable>;
   /** Looks at the first bytes only. */
   detect(head: Uint8Array): Promise<{ kind: 'none' | 'passphrase' | 'openpgp'; keyIds: string[] }>;
-  /** Throws nothing: a key that can't be read is a warning too. */
+  /** Never throws: an unreadable key is returned as a warning. */
   warnings?(request: EncryptionRequest): Promise<EncryptionWarning[]>;
 }

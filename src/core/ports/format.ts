@@ -5,22 +5,25 @@ import type { SnapshotChecker } from './snapshot';
 export interface SnapshotFormat {
   id: string;
   title: string;
-  /** Its checker keeps nothing of a chunk once `push` has resolved: the memory may be used again. */
+  /** The checker keeps no reference to a chunk once `push` has resolved, so the memory can be reused. */
   borrows?: boolean;
-  /** The bytes say which format they are of; this one is only assumed. */
+  /** This format is only a default. The real one is detected from the bytes. */
   byBytes?: boolean;
   checker(): SnapshotChecker;
   /**
-   * For bytes that are compared with a sum taken when they passed the whole check: the sums that stand in them are
-   * believed. Left out where that saves nothing.
+   * A faster checker that trusts the checksums inside the backup. Use it only for bytes that are compared with a
+   * checksum from a full verification. Absent if it would save nothing.
    */
   unchangedChecker?: () => SnapshotChecker;
   /** Reads a backup for its page and for `inspect`. Without it, they show what the checker counts. */
   inspector?(file: KnownFile, keys?: KeysQuery): Promise<Inspector>;
-  /** It has keys that `inspect` can add up. */
+  /** The format has keys that `inspect` can add up. */
   keyed?: boolean;
-  /** Reads texts of its objects, where it has some. */
+  /** Reads the texts of the backup's objects, if it has any. */
   texts?(): Promise<TextsReader>;
-  /** Reads a backup so that one can look inside; left out where that can't be. @param plain for what stays there */
+  /**
+   * Indexes a backup's contents, if the format allows that.
+   * @param plain reads data that is not extracted from the backup
+   */
   reader?(scratch: Scratch, plain: PlainBytes): Promise<ContentsReader>;
 }

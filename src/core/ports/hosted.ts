@@ -10,69 +10,75 @@ import type { RetentionChange, RetentionPlan, RetentionSettings } from '../reten
 import type { BackupRequest, BackupSource } from './backup';
 import type { RunContext } from './run';
 
-/** Backups that lie on the platform. */
+/** The backups that are stored on the platform. */
 export interface HostedBackups {
   list(context: RunContext): Promise<HostedListing>;
   /**
-   * Makes one and follows it to its end.
-   * @throws with the platform's own reason where it failed
+   * Makes a backup and waits until it has finished.
+   * @throws the platform's error
    */
   create(request: BackupRequest, context: RunContext): Promise<HostedBackup>;
-  /** Its bytes; capability `hosted.fetch`. */
+  /** Downloads a backup. Capability `hosted.fetch`. */
   fetch?(id: string, context: RunContext): Promise<BackupSource>;
-  /** What a restore of it would do, asked of the platform and changing nothing; capability `hosted.restore`. */
+  /** Asks the platform what a restore would do, and changes nothing. Capability `hosted.restore`. */
   planRestore?(request: HostedRestoreRequest, context: RunContext): Promise<HostedRestoreLines>;
   /**
-   * Restores it and follows that to its end. Asked for once, never repeated by itself.
-   * @returns the backup as the platform tells it afterwards
-   * @throws with the platform's own reason where it failed
+   * Restores a backup and waits until that has finished. It is never retried automatically.
+   * @returns the backup as the platform reports it afterwards
+   * @throws the platform's error
    */
   restore?(request: HostedRestoreRequest, context: RunContext): Promise<HostedBackup>;
   /**
-   * Where a restore can be rehearsed, beside all that is there; capability `hosted.rehearse`. Nothing is made yet.
-   * @param ref left out: the backup that a rehearsal is about as a rule
+   * Chooses a separate environment for a rehearsal, without creating it yet. Capability `hosted.rehearse`.
+   * @param ref default: the backup that is normally rehearsed
    */
   rehearsal?(ref: HostedRef | undefined, context: RunContext): Promise<HostedRehearsal>;
-  /** Removes such a place with all that is in it, and nothing else. */
+  /** Deletes a rehearsal's environment with its contents, and nothing else. */
   removeRehearsal?(place: string, context: RunContext): Promise<void>;
-  /** What has to be known before it is deleted; capability `hosted.remove`. */
+  /** Plans the deletion of a backup. Capability `hosted.remove`. */
   planRemove?(ref: HostedRef, context: RunContext): Promise<RemovePlan<HostedBackup>>;
-  /** Deletes it and follows that to its end; capability `hosted.remove`. */
+  /** Deletes a backup and waits until that has finished. Capability `hosted.remove`. */
   remove?(ref: HostedRef, context: RunContext): Promise<void>;
 }
 
-/** A place of its own for a rehearsal. */
+/** The separate environment of a rehearsal. */
 export interface HostedRehearsal {
   ref: HostedRef;
-  /** As the platform calls it: the name of an environment. */
+  /** The environment's name on the platform. */
   place: string;
-  /** Lead a restore there (`HostedRestoreRequest.choices`). */
+  /** The answers that direct a restore to this environment (`HostedRestoreRequest.choices`). */
   answers: Readonly<Record<string, string>>;
 }
 
-/** What a restore on the platform works with. */
+/** The input for a restore on the platform. */
 export interface HostedRestoreRequest {
   ref: HostedRef;
   choices: Pick<RestoreChoices, 'accept' | 'answers'>;
-  /** The person wants a backup of the present state first; the operation makes it. */
+  /** The user wants a safety backup. The core makes it, not the adapter. */
   safetyBackup: boolean;
 }
 
-/** The platform's own part of such a plan. */
+/** The platform's part of a restore plan. */
 export interface HostedRestoreLines {
   backup: HostedBackup;
   items: PlanLine[];
   /** How the safety backup is made (`HostedBackups.create`). */
   safety?: BackupChoices;
-  /** Why no safety backup can be made; then none is. */
+  /** Set if no safety backup can be made, with the reason. */
   noSafetyBackup?: string;
 }
 
-/** How long a platform keeps backups, as it says itself. */
+/** The platform's own retention settings. */
 export interface HostedRetention {
   read(context: RunContext): Promise<RetentionSettings>;
-  /** What a change would send, and what will be there then. @throws where it can't be asked for */
+  /**
+   * Returns the request that a change would send, and its effect.
+   * @throws if the change can't be requested
+   */
   plan(change: RetentionChange, context: RunContext): Promise<RetentionPlan>;
-  /** Sends it. @throws `core.planChanged` where the settings are others than in the plan */
+  /**
+   * Sends the change.
+   * @throws `core.planChanged` if the settings differ from those in the plan
+   */
   write(plan: RetentionPlan, context: RunContext): Promise<RetentionSettings>;
 }

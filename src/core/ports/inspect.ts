@@ -5,7 +5,7 @@ import type { FileKind, SnapshotChecker } from './snapshot';
 
 /** What is known about a backup before it is read. */
 export interface KnownFile {
-  /** What it is by its first bytes. */
+  /** Detected from the first bytes. */
   kind: FileKind;
   /** Set for a plain file. */
   path?: string | undefined;
@@ -15,9 +15,9 @@ export interface KnownFile {
 
 /** Keys that are added up by their first parts. */
 export interface KeysQuery {
-  /** Parts of a key, split at `/`, that make a row. */
+  /** How many parts of a key, split at `/`, make a row. */
   depth: number;
-  /** Plain prefix; empty takes all. */
+  /** A literal prefix. An empty one matches all keys. */
   filter: string;
 }
 
@@ -63,13 +63,13 @@ export interface InspectedFile extends Description {
 
 /** Reads the texts that a backup has of its objects. */
 export interface TextsReader extends SnapshotChecker {
-  /** Whether all of them have come: the rest need not be read. Left out where only a whole backup tells anything. */
+  /** Whether all texts were read, so that the rest can be skipped. Absent if the whole backup is needed. */
   readonly hasAll?: boolean;
-  /** When the backup was taken; left out while nothing of it can be told. */
+  /** When the backup was made. Undefined until enough of it was read. */
   readonly created: string | undefined;
   /**
-   * @param id left out: all of it, where it is one text
-   * @param as its bytes exactly, but for `portable`: the words of `Adapter.liveText`, to compare the two
+   * @param id omit it to get the whole backup, if that is one text
+   * @param as `portable` gives the form of `Adapter.liveText`, for comparing; the others give the exact bytes
    */
   text(id: string | undefined, as: TextForm): string | undefined;
 }

@@ -1,6 +1,6 @@
-/** Told how far a step is; `total` only where it is known. */
+/** The progress of a step. `total` is set only if it is known. */
 export interface ProgressUpdate {
-  /** A few words for the person: "Reading from the cluster". */
+  /** A few words for the user: "Reading from the cluster". */
   phase: string;
   done?: number;
   total?: number;
@@ -17,12 +17,12 @@ export interface Log {
   error(message: string): void;
 }
 
-/** So that tests hold time still. */
+/** Lets tests control the time. */
 export interface Clock {
   now(): Date;
 }
 
-/** What every long step takes: where to tell progress, when to stop, where to write the story. */
+/** The cancellation, progress, log and clock that every long step gets. */
 export interface RunContext {
   signal: AbortSignal;
   progress: Progress;

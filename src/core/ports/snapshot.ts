@@ -8,7 +8,7 @@ export interface RecordStat {
   sum: number;
 }
 
-/** What a snapshot holds, as far as it could be read. */
+/** The contents of a snapshot, as far as it could be read. */
 export interface SnapshotReport {
   /** Format id, e.g. `consul`. */
   format: string;
@@ -32,15 +32,15 @@ export interface SnapshotReport {
  */
 export interface SnapshotChecker {
   push(chunk: Uint8Array): Promise<void>;
-  /** Resolves only when the snapshot is whole: archive intact, checksums match, every record decoded. */
+  /** Resolves only if the snapshot is intact: the archive is complete, checksums match, and every record is decoded. */
   finish(): Promise<SnapshotReport>;
   /** What could be read so far; for a damaged file. */
   partial(): SnapshotReport | Promise<SnapshotReport>;
-  /** Lets go of what it holds; safe to call at any time. */
+  /** Frees all resources. Safe to call at any time. */
   destroy(): void;
 }
 
-/** What a file is, as far as its beginning tells. */
+/** The type of a file, detected from its first bytes. */
 export interface FileKind {
   id: string;
   /** For people: "Swarm backup". */

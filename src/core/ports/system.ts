@@ -11,9 +11,9 @@ export interface BackupModeInfo {
   id: string;
   title: string;
   description: string;
-  /** The platform keeps it itself: it is made by `HostedBackups.create`, not by `backup`. */
+  /** The platform stores the backup, so it is made by `HostedBackups.create`, not by `backup`. */
   hosted?: boolean;
-  /** The platform keeps no label with it, so none is asked for. */
+  /** The platform stores no label, so none is asked for. */
   unlabelled?: boolean;
 }
 
@@ -22,101 +22,103 @@ export interface BackupPartInfo {
   id: string;
   title: string;
   description: string;
-  /** Whether it is taken when nothing is said. */
   byDefault: boolean;
   /** It is only backed up if the backup is encrypted. */
   encrypted?: boolean;
 }
 
 export interface Capabilities {
-  /** `vault`: we hold the bytes. `hosted`: the platform keeps the backup. */
+  /** `vault`: we store the bytes. `hosted`: the platform stores the backup. */
   storage: 'vault' | 'hosted';
   /** First one is the default. */
   modes: readonly BackupModeInfo[];
-  /** What lies in the vault is called so where it is no backup that could be restored: "Export". */
+  /** The name for files in the vault that can't be restored: "Export". */
   exports?: { title: string; plural: string };
-  /** What a backup is made of, where that can be chosen. */
+  /** The parts of a backup, if they can be chosen. */
   parts?: readonly BackupPartInfo[];
   /**
-   * Set where the cluster's objects can be listed (`Adapter.contents`) and compared with a backup; they stand in the
-   * tree. Objects of the kinds in `scopes` can be backed up by themselves. `groups` are those that `contents` gives,
-   * in their order: they are shown before anything is asked. Kinds in `compares` can be compared with a backup.
+   * Set if the cluster's objects can be listed in the tree (`Adapter.contents`). Kinds in `scopes` can be backed up on
+   * their own. `groups` are the groups of `contents` in order, shown before the cluster is contacted. Kinds in
+   * `compares` can be compared with a backup.
    */
   contents?: {
     scopes: readonly string[];
     groups: readonly { id: string; title: string }[];
     compares: readonly string[];
-    /** Names of codicons, by group and kind, where the usual ones do not fit. */
+    /** Names of codicons by group and kind, which override the defaults. */
     icons?: Readonly<Record<string, string>>;
   };
   /**
-   * What a backup holds can be looked into thing by thing (`SnapshotFormat.reader`): also what the cluster holds now, by a
-   * backup in the mode `live`, which changes nothing. `restores`: single things can be put back.
+   * Set if a backup's objects can be browsed (`SnapshotFormat.reader`). `live` names a backup mode without side effects
+   * that reads the cluster's current contents. `restores`: single objects can be restored.
    */
   inside?: { live?: string; restores?: boolean };
   /**
-   * What answers to its plans come to, in words, as a plan does not ask any more what was answered: by
-   * `PlanQuestion.answer`, or by its beginning up to a colon.
+   * Texts that describe given answers, because a plan no longer shows a question that was answered. The key is
+   * `PlanQuestion.answer`, or its beginning up to a colon.
    */
   answers?: Readonly<Record<string, string>>;
-  /** Whether there is a guided walk back from lost quorum (`Adapter.recovery`). */
+  /** Whether there is a guided recovery from a lost quorum (`Adapter.recovery`). */
   recovery?: boolean;
-  /** Set where the platform keeps backups of its own (`Adapter.hosted`): what can be done with one. */
+  /** Set if the platform stores its own backups (`Adapter.hosted`). It lists what can be done with them. */
   hosted?: {
     /** Heading in the tree: "On the managers". */
     title: string;
-    /** It can be copied into the vault (`HostedBackups.fetch`). */
+    /** They can be downloaded to the vault (`HostedBackups.fetch`). */
     fetch: boolean;
-    /** It can be restored where it is (`planRestore`, `restore`). */
+    /** They can be restored on the platform (`planRestore`, `restore`). */
     restore?: boolean;
-    /** It can be deleted (`remove`). */
+    /** They can be deleted (`remove`). */
     remove?: boolean;
-    /** Its restore can be rehearsed by hand, in a place of its own there (`rehearsal`). */
+    /** A restore can be rehearsed manually in a separate environment (`rehearsal`). */
     rehearse?: boolean;
-    /** What `HostedBackup.group` is: "Environment". */
+    /** The name for `HostedBackup.group`: "Environment". */
     group?: string;
     /** What a restore of such a backup replaces and what it does not touch, in a sentence, for the tree and the pages. */
     covers?: string;
   };
-  /** Settings on the platform's side say how long backups are kept (`Adapter.retention`). */
+  /** The platform has its own retention settings (`Adapter.retention`). */
   retention?: boolean;
   /**
-   * Endings under which the product itself leaves backups and which do not tell them, `''` for none at all: such files
-   * are adopted when their bytes are of the format, or an OpenPGP message.
+   * Unspecific file endings that the product uses for its own backups; `''` means no ending. Such files are imported if
+   * their bytes have this format or are an OpenPGP message.
    */
   looseEndings?: readonly string[];
-  /** What `backup` yields may be an OpenPGP message already (`BackupSource.sealed`). */
+  /** `backup` may return an OpenPGP message (`BackupSource.sealed`). */
   seals?: boolean;
   /**
-   * A backup says what it does to the cluster before it starts (`Adapter.planBackup`): in all modes, or in those with
-   * these ids. To be asked by `announces` of `backupQuestions.ts`.
+   * A backup is planned before it starts (`Adapter.planBackup`): in all modes, or in the modes with these IDs. Read it
+   * with `needsBackupPlan`.
    */
   announces?: boolean | readonly string[];
-  /** The server that takes the backup can be chosen (`BackupRequest.on`): objects of this kind in `contents`. */
+  /**
+   * The server that makes the backup can be chosen (`BackupRequest.on`) from the objects of this kind in `contents`.
+   */
   takenOn?: {
     kind: string;
     title: string;
-    /** Ids of modes that can be placed; those that are not `hosted` when left out. */
+    /** The IDs of the modes that offer this choice. Default: those that are not `hosted`. */
     modes?: readonly string[];
-    /** All hold the same: which one takes it is no choice of what is backed up. */
+    /** All servers have the same data, so the choice does not affect what is backed up. */
     equal?: boolean;
   };
 }
 
-/** The files that a system's backups are, as far as they are known without their reader. */
+/** What is known about a system's backup files without loading their reader. */
 export interface FormatInfo {
-  /** As manifests name it. */
+  /** The format's name in manifests. */
   id: string;
-  /** What their names end with, the dot included. */
+  /** The file ending, with the dot. */
   ending: string;
-  /** What they are packed in. A `text` is shown as such. */
+  /** The container format. A `text` is shown directly. */
   packing: 'gzip' | 'tar' | 'text';
-  /** Under which names VS Code has its editor for such files (`customEditors` in package.json). The first opens backups. */
+  /** The view types of the editors for such files (`customEditors` in package.json). The first opens backups. */
   editors?: readonly string[];
   /**
-   * Tells such a file by its first bytes, and those of related products, which the reader refuses by name.
+   * Recognizes such a file by its first bytes. It also recognizes files of related products, which the reader refuses
+   * by name.
    *
-   * @param name in lower case: decides only where the bytes are ambiguous
+   * @param name in lower case; used only if the bytes are ambiguous
    */
   identify(head: Buffer, name: string): FileKind | undefined;
   load(): Promise<SnapshotFormat>;
@@ -132,7 +134,7 @@ export interface ConnectedCluster {
   secrets: Readonly<Record<string, string>>;
 }
 
-/** A question of *Add Cluster*, as data: the callers ask, the system knows what to ask. */
+/** A question of *Add Cluster* as data. The system defines it, and the caller asks it. */
 export type SetupQuestion =
   | {
       kind: 'text';
@@ -143,14 +145,14 @@ export type SetupQuestion =
       value?: string;
       /** An empty answer leaves the field out. */
       optional?: boolean;
-      /** What is wrong with an answer, said as one types. */
+      /** Validates the answer while the user types. */
       problem?: (answer: string) => string | undefined;
-      /** Says where the cluster is: from here on it can be asked, and is. */
+      /** This answer gives the cluster's address, so the cluster is contacted from here on. */
       reaches?: boolean;
     }
   | { kind: 'file'; field: string; title: string; prompt: string }
   | { kind: 'secret'; field: string; title: string; prompt: string }
-  /** Picked from what the cluster itself says (`Adapter.setupOptions`), with the answers so far. */
+  /** The options come from the cluster (`Adapter.setupOptions`), using the answers so far. */
   | {
       kind: 'list';
       field: string;
@@ -163,9 +165,9 @@ export type SetupQuestion =
       kind: 'choice';
       title: string;
       prompt: string;
-      /** As above, once what follows from the choice is answered too. */
+      /** As above, once the follow-up questions are answered too. */
       reaches?: boolean;
-      /** Asked only when this holds of the answers so far. */
+      /** The question is asked only if this is true for the answers so far. */
       when?: (entry: Readonly<Record<string, unknown>>) => boolean;
       options: readonly {
         label: string;
@@ -177,58 +179,61 @@ export type SetupQuestion =
       }[];
     };
 
-/** A cluster that *Add Cluster* offers by itself, as if the first questions had been answered so. */
+/** A detected cluster that *Add Cluster* offers, with the first questions already answered. */
 export interface FoundCluster {
   label: string;
-  /** What it is known from: "CONSUL_HTTP_ADDR". */
+  /** Where it was detected: "CONSUL_HTTP_ADDR". */
   from: string;
-  /** What it could be named. */
+  /** A suggested name. */
   name?: string;
   /** Labels of options by the titles of their questions. */
   choices?: Readonly<Record<string, string>>;
   fields: Readonly<Record<string, unknown>>;
 }
 
-/** Commands for a person at a shell. */
+/** Shell commands for the user to run. */
 export interface HandStep {
   title: string;
   commands: string;
-  /** What they do not do, or what to do if they fail. */
+  /** What the commands do not do, or what to do if they fail. */
   note?: string;
 }
 
-/** What a restore without us begins with. */
+/** The input for a restore without this program. */
 export interface HandRestore {
   /** Name of the decrypted backup. */
   plain: string;
   /** The cluster's entry, parsed by its schema. */
   connection: unknown;
   env: Readonly<Record<string, string | undefined>>;
-  /** Of the cluster, when the backup was made. */
+  /** The cluster's version when the backup was made. */
   version?: string | undefined;
 }
 
 /** An empty system to rehearse a restore in. */
 export interface ScratchSystem {
-  /** Leads to it, and nowhere else. */
+  /** Connects only to this system. */
   connected: ConnectedCluster;
   /** "a Consul of its own on this machine". */
   title: string;
-  /** Kinds of things that it changes by itself, and that are not compared. */
+  /** Kinds of objects that the system changes by itself, which are not compared. */
   moving: readonly string[];
-  /** What is restored one after the other, where it can't hold all at once; all of it when left out. */
+  /** The rounds of the restore, if the system can't contain everything at once. Default: one round with everything. */
   rounds?: readonly RestoreChoices[];
-  /** Codes of hindrances that are never accepted in it: a restore would reach beyond it. */
+  /** Codes of blockers that are never accepted, because the restore would affect something outside this system. */
   bounds?: readonly string[];
-  /** The path in it of a thing of the backup; undefined where it can't be the same there. Left out: the same path. */
+  /**
+   * Maps a path in the backup to its path in this system, or to undefined if the object can't be identical there.
+   * Default: the same path.
+   */
   placeOf?: (path: string) => string | undefined;
-  /** Variables that the way to it takes. */
+  /** Environment variables for the connection. */
   env?: Readonly<Record<string, string | undefined>>;
-  /** Nothing of it is left. */
+  /** Removes the system completely. */
   stop(): Promise<void>;
 }
 
-/** Where the configuration wants rehearsals, and the cluster that this must not be. */
+/** The configured host for rehearsals, and the real cluster, which must not be that host. */
 export interface ScratchPlace {
   host: string;
   cluster: ConnectedCluster;
@@ -239,13 +244,12 @@ export type StartScratch = (
   options: {
     folder: string;
     env: Readonly<Record<string, string | undefined>>;
-    /** What the check of the backup found. */
+    /** The report of the backup's verification. */
     report: SnapshotReport;
-    /** What the backup holds. */
     contents: Contents;
-    /** Of the system that it is of. */
+    /** The version of the system that was backed up. */
     version?: string | undefined;
-    /** Left out: a system is started here. */
+    /** Default: a system is started on this machine. */
     on?: ScratchPlace | undefined;
   },
   context: RunContext,
@@ -259,7 +263,7 @@ export interface SystemDefinition {
   schema: z.ZodObject;
   /** Fields of that schema which hold a secret reference. */
   secretFields: readonly string[];
-  /** Environment variables that hold a secret which the system reads without being told to. */
+  /** Environment variables with secrets that the system reads by default. */
   secretVariables?: readonly string[];
   /**
    * Fields of that schema which hold a path, resolved against the configuration file's folder. `engines[].caFile` is a
@@ -267,25 +271,25 @@ export interface SystemDefinition {
    */
   pathFields: readonly string[];
   capabilities: Capabilities;
-  /** Of what `backup()` yields. Left out where nothing comes into a vault: then every mode is `hosted`. */
+  /** The format that `backup()` returns. Absent if nothing is stored in a vault; every mode is then `hosted`. */
   format?: FormatInfo;
   /** What *Add Cluster* asks, in order. */
   setup?: readonly SetupQuestion[];
-  /** Clusters that this machine knows of. Called only when a person adds one. */
+  /** Detects clusters on this machine. Called only when the user adds a cluster. */
   find?(env: Readonly<Record<string, string | undefined>>): Promise<FoundCluster[]>;
   /**
    * The address a stored secret is bound to: a secret entered for one address is never sent to another.
    */
   secretBinding(connection: unknown): string;
-  /** What is wrong with a backup's label besides the rule of all systems, said as one types. */
+  /** Validates a label while the user types, in addition to the rule for all systems. */
   labelProblem?(label: string): string | undefined;
-  /** Commands of the configuration that a backup runs in the cluster, for people: who allows them has to see them. */
+  /** The configured commands that a backup runs in the cluster, so that the user can see them before allowing them. */
   commands?(connection: unknown): string[];
-  /** Things worth a warning in the tree before anything is asked of the cluster. */
+  /** Warnings for the tree that need no contact with the cluster. */
   warnings(connection: unknown): string[];
   /**
-   * What of the cluster is not in its backup and another system of ours backs up: *Back up the swarm too*. The fields
-   * are those of an entry for it.
+   * Suggests another cluster type that backs up what this one does not: *Back up the swarm too*. `fields` are the
+   * fields of its entry.
    */
   companion?(connection: unknown): {
     system: string;
@@ -293,27 +297,30 @@ export interface SystemDefinition {
     fields: Record<string, unknown>;
   };
   /**
-   * Restores a decrypted backup without us, for the recovery sheet; left out where the platform keeps them. Each command says
-   * which cluster it is for: without an address, most tools take another one.
+   * Returns the commands that restore a decrypted backup without this program, for the recovery sheet. Absent if the
+   * platform stores the backups. Each command names its cluster, because most tools use another one by default.
    */
   byHand?(restore: HandRestore): HandStep[];
-  /** What starts an empty system for a moment, to rehearse a restore; left out where none can be started. */
+  /** Loads the function that starts a temporary system for a rehearsal. Absent if none can be started. */
   scratch?(): Promise<StartScratch>;
-  /** What a person can do where no restore can be rehearsed, though the vault holds backups. */
+  /** Advice for the user if the vault has backups whose restore can't be rehearsed. */
   unrehearsed?: string;
-  /** What the configuration's `drill.host` may be, where such a system can be had elsewhere than here. */
+  /** The schema of `drill.host`, if a rehearsal can run on another machine. */
   scratchHost?: z.ZodType<string | undefined>;
   /** Loads the heavy part. */
   load(): Promise<AdapterFactory>;
 }
 
-/** Where an adapter may keep what must outlive a crash. */
+/** Where an adapter may store data that must survive a crash. */
 export interface AdapterPlaces {
-  /** Absolute folder of this user's state; made when first used. */
+  /** The absolute folder for this user's state. It is created on first use. */
   state: string;
   /** Absolute folder of the cluster's vault. */
   vault?: string;
-  /** Opens a place for plain bytes. @throws `contents.noScratch` */
+  /**
+   * Opens a temporary file for plain bytes.
+   * @throws `contents.noScratch`
+   */
   scratch?: () => Scratch;
 }
 

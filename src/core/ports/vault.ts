@@ -2,20 +2,20 @@ import type { Readable } from 'node:stream';
 import type { ErrorInfo } from '../errors';
 import type { Backup, Manifest } from '../model';
 
-/** A manifest as a writer is given it; the vault adds what it counted itself. */
+/** The manifest that a writer is given. The vault adds the file name, size and stored checksum. */
 export type NewManifest = Omit<Manifest, 'bytes' | 'file' | 'sha256'> & {
-  /** `asStored`: nothing was encrypted, so the content's sum is that of the bytes on disk. */
+  /** `asStored`: nothing was encrypted, so the content has the checksum of the stored file. */
   sha256: { content?: string | undefined };
 };
 
-/** What a manifest says of the content's sum where the content is stored as it is. */
+/** Stands for the content's checksum if the content is stored unchanged. */
 export const AS_STORED = 'asStored';
 
 /** A backup being written. Nothing of it is visible until `commit` has returned. */
 export interface VaultWriter {
-  /** Name of the file; `commit` may add to it what kind of backup it is. */
+  /** The name of the file. `commit` may add the kind of backup to it. */
   readonly file: string;
-  /** Appends; resolves when the bytes are taken (back-pressure). */
+  /** Appends, and resolves when the bytes are accepted (back-pressure). */
   write(chunk: Uint8Array): Promise<void>;
   /**
    * Syncs and renames the file, then writes the manifest: last, so that a crash leaves no half backup.
@@ -27,14 +27,14 @@ export interface VaultWriter {
 }
 
 export interface VaultLock {
-  /** Aborted when the lock was lost (e.g. the machine slept and another took it). */
+  /** Aborted if the lock is lost, e.g. when another process took it while the machine was suspended. */
   readonly signal: AbortSignal;
   release(): Promise<void>;
 }
 
 /** A backup that is not listed because its manifest can't be read, and why. */
 export interface VaultProblem {
-  /** Of the manifest, absolute; for copies, the address of the backup's file. */
+  /** The absolute path of the manifest. For copies, the address of the backup's file. */
   path: string;
   error: ErrorInfo;
 }
@@ -42,11 +42,11 @@ export interface VaultProblem {
 export interface Vault {
   /** Absolute folder, for people. */
   readonly location: string;
-  /** Tells it from all other vaults, wherever it is mounted; undefined: not known now. */
+  /** Returns the vault's unique ID, which does not depend on where it is mounted. Undefined if it is not known now. */
   id?(): Promise<string | undefined>;
   /**
-   * Newest first. All callers share what is given, so that nobody can change it. Where the file has another size than was
-   * written, the backup is damaged, whatever its last check said.
+   * Lists backups, newest first. All callers share the returned objects, which can't be changed. A backup whose file
+   * has the wrong size is damaged, whatever its last verification found.
    */
   list(cluster?: string): Promise<Backup[]>;
   /** Backups that the last `list()` found and could not read. */
@@ -62,8 +62,8 @@ export interface Vault {
   read(backup: Backup): Promise<Readable>;
   update(id: string, change: (manifest: Manifest) => Manifest): Promise<Backup>;
   /**
-   * @param discard how to put a file away (e.g. the system's trash); default: delete
-   * @param still asked with the manifest as it is, while no other can change it; where it says no, nothing is removed
+   * @param discard disposes of a file, e.g. into the system's trash. Default: delete
+   * @param shouldRemove called with the current manifest while no other process can change it; false keeps the backup
    */
   remove(
     id: string,
@@ -71,10 +71,10 @@ export interface Vault {
     still?: (manifest: Manifest) => boolean,
   ): Promise<void>;
   /**
-   * One writer a cluster. Throws `vault.locked` with who holds it and since when.
+   * Allows one writer per cluster. Throws `vault.locked` with the lock's owner and start time.
    *
-   * @param kind `check` and `copy`: locks of their own, for reading a backup back and for copying; none waits for another
-   * @param to with `copy`: the location that backups are copied to, each of which has its own lock
+   * @param kind `check` and `copy` are separate locks for verifying and copying; no kind blocks another
+   * @param to with `copy`: the copy location, each of which has its own lock
    */
   lock(
     cluster: string,
@@ -82,28 +82,34 @@ export interface Vault {
     kind?: 'work' | 'check' | 'copy',
     to?: string,
   ): Promise<VaultLock>;
-  /** Writes nothing. @throws why nothing can be written there now: `vault.diskFull`, `vault.notWritable` … */
+  /**
+   * Writes nothing.
+   * @throws if the vault can't be written now: `vault.diskFull`, `vault.notWritable` …
+   */
   mustBeWritable(): Promise<void>;
-  /** Which planned moment got the last backup of a schedule, also where that one had to go since; undefined: unknown. */
+  /** Returns the last scheduled time that got a backup, even if that backup was deleted since. Undefined if unknown. */
   lastServed(cluster: string): Promise<ServedMoment | undefined>;
-  /** Notes it in place of the one before, in one step. Under the cluster's lock. */
+  /** Replaces that record atomically. The caller has the cluster's lock. */
   noteServed(cluster: string, served: ServedMoment): Promise<void>;
   /**
-   * Finds files without a manifest that nobody is writing, and adopted ones that were written over since, with what they
-   * were before. Adopting them is the operation's work.
+   * Finds files without a manifest that no process is writing, and imported files that were overwritten, with their
+   * previous manifest. The caller imports them.
    */
   strays(): Promise<{ path: string; cluster: string | undefined; former?: Manifest }[]>;
-  /** Writes a manifest beside a stray file. @param former id of what the file was before: its manifest is replaced */
+  /**
+   * Writes a manifest next to an unmanaged file.
+   * @param previousId the backup whose manifest is replaced
+   */
   adopt(path: string, manifest: Omit<Manifest, 'file'>, former?: string): Promise<Backup>;
-  /** Removes what crashed writers left behind, of one cluster or of all; says what it removed. */
+  /** Removes the leftovers of crashed writers, for one cluster or all, and returns what it removed. */
   recover(cluster?: string): Promise<string[]>;
-  /** Calls back (debounced) when the folder changes, whoever changed it. */
+  /** Calls the listener (debounced) when any process changes the folder. */
   watch(listener: () => void): { dispose(): void };
 }
 
-/** Which planned moment got the last backup of a schedule. Milliseconds since 1970. */
+/** The last scheduled time that got a backup. Times are in milliseconds since 1970. */
 export interface ServedMoment {
   moment: number;
-  /** When that one was begun, by the clock of that time. */
+  /** When that backup started, by the clock at that time. */
   at: number;
 }

@@ -10,39 +10,39 @@ import type { RetentionPolicy } from './settings';
 
 /** A reason why a backup is kept. Times are in milliseconds since 1970. */
 interface Hold {
-  /** The schedule's interval; `manual` for one that was made by hand. */
+  /** The schedule's interval, or `manual` for a manual backup. */
   by: string;
-  /** When it lets go: as the backup is made that takes its place. Left out where none does. */
+  /** When the reason ends, which is when the replacing backup is made. Absent if none is. */
   until?: number;
-  /** Why it lets go then. */
+  /** Why the reason ends. */
   why?: string;
-  /** It is the newest of its interval only until the next one is made in the same. */
+  /** The backup is the newest of its interval only until another is made in the same interval. */
   passing?: boolean;
 }
 
-/** What is to be known of a backup to say how long it is kept. */
+/** The facts that decide how long a backup is kept. */
 interface KeptBackup extends Pick<PolicyBackup, 'safety' | 'part' | 'incomplete'> {
   /** Milliseconds since 1970. */
   made: number;
   automated: boolean;
-  /** Held for ever. It stands for its interval as any other, and counts for no limit. */
+  /** Kept permanently. It represents its interval like any other backup, and counts for no limit. */
   pinned?: boolean;
 }
 
-/** Whose calendar a policy goes by. */
+/** The calendar that a policy uses. */
 interface PolicyCalendar {
-  /** Platforms know no seconds and no minutes, and go by UTC. Default: platform. */
+  /** Platforms use UTC, and support neither seconds nor minutes. Default: platform. */
   whose?: Whose | undefined;
   /** Default: UTC. */
   zone?: string | undefined;
 }
 
 /**
- * What holds each backup, in their order, `maxBackups` left aside. Only those of the same kind compete.
+ * Returns the reasons to keep each backup, ignoring `maxBackups`. Only backups of the same kind compete.
  *
- * Where a vault's policy has no schedule, nobody said how many automated ones stay: all do.
+ * If a vault's policy has no schedule, all scheduled backups are kept.
  *
- * @param backups oldest first, all that were made, also those that are gone by the end
+ * @param backups all that were made, oldest first, including those that are deleted by the end
  */
 function holdsOf(
   policy: RetentionPolicy,
@@ -82,7 +82,7 @@ function holdsOf(
   return holds;
 }
 
-/** @param backups automated ones of a kind, oldest first */
+/** @param backups the scheduled backups of one kind, oldest first */
 function holdsOfSchedule(
   schedule: SoundSchedule,
   backups: readonly KeptBackup[],
@@ -102,23 +102,23 @@ function holdsOfSchedule(
   });
 }
 
-/** A backup that is there or will be made, before it is known how long it stays. */
+/** An existing or future backup, before its lifetime is known. */
 export interface Entry extends KeptBackup {
   id: string;
   existing: boolean;
-  /** An end of its own, milliseconds since 1970. */
+  /** The backup's own expiry date, in milliseconds since 1970. */
   expires?: number;
-  /** When it was last restored from, milliseconds since 1970. */
+  /** When the backup was last restored, in milliseconds since 1970. */
   restored?: number;
 }
 
-/** What a forecast looks at: milliseconds since 1970. */
+/** The period of a forecast, in milliseconds since 1970. */
 export interface Span {
   from: number;
   until: number;
 }
 
-/** Infinity where it stays. */
+/** When and why a backup is deleted. `at` is Infinity if it is kept. */
 interface End {
   at: number;
   why: string;
@@ -126,10 +126,10 @@ interface End {
 }
 
 /**
- * How long each of the backups stays that there are and will be, in their order.
+ * Returns how long each existing and future backup is kept, in the given order.
  *
  * @param backups oldest first
- * @param isGuarded the newest whole one and the one last restored from stay, whatever the policy says
+ * @param isGuarded always keeps the newest complete backup and the last restored one
  */
 export function courseOf(
   policy: RetentionPolicy,
@@ -146,17 +146,17 @@ export function courseOf(
   return backups.map((backup, index) => told(backup, ends[index] as End, span));
 }
 
-/** That a backup stays whatever the policy says. */
+/** Keeps a backup regardless of the policy. */
 interface Guard {
   index: number;
   by: string;
-  /** Milliseconds since 1970; Infinity for good. */
+  /** In milliseconds since 1970, or Infinity. */
   until: number;
 }
 
 /**
- * The newest whole one is guarded until the next is made; as long as there is none, the newest of all. The one that was
- * last restored from is for good.
+ * Guards the newest complete backup until the next one is made, or the newest backup while none is complete. The last
+ * restored backup is guarded permanently.
  */
 function guardsOf(backups: readonly Entry[]): Guard[] {
   const guards: Guard[] = [];
@@ -177,7 +177,7 @@ function guard(holds: Hold[], by: string, until: number): void {
   holds.push({ by, passing: true, ...(until !== Infinity && { until }), ...defined({ why }) });
 }
 
-/** When the last that holds a backup lets go, or its own end comes. */
+/** Returns when a backup's last reason to be kept ends, or when it expires if that is earlier. */
 function endOf({ made, automated, expires = Infinity }: Entry, holds: Hold[], from: number): End {
   const start = Math.max(made, from);
   const latest = holds.reduce<Hold | undefined>(
@@ -193,7 +193,7 @@ function endOf({ made, automated, expires = Infinity }: Entry, holds: Hold[], fr
   return { at: released, why: latest?.why ?? nothing, holds };
 }
 
-/** Ends the oldest ones earlier, wherever one is made and there are too many. */
+/** Deletes the oldest backups earlier whenever a new one exceeds the limit. */
 function capTotal(
   max: number,
   { backups, ends, guards }: { backups: readonly Entry[]; ends: End[]; guards: readonly Guard[] },
@@ -208,7 +208,7 @@ function capTotal(
   let live: number[] = [];
   backups.forEach(({ made, pinned }, index) => {
     if (pinned !== true) live.push(index);
-    // All that is there when the forecast begins counts at once.
+    // The backups that exist at the start of the forecast are counted together.
     if (live.length <= max || (backups[index + 1]?.made ?? Infinity) <= from) return;
     const now = Math.max(made, from);
     live = live.filter((other) => (goes[other] as number) > now);
@@ -241,19 +241,19 @@ function told(
   };
 }
 
-/** A backup that is there or will be, and how long. */
+/** An existing or future backup, with its lifetime. */
 export interface ForecastBackup {
-  /** Of an existing one; else made of the moment at which it will be made. */
+  /** For a future backup, the ID is derived from its scheduled time. */
   id: string;
   made: Date;
-  /** When it goes; undefined: not before the end of the forecast. Never before the forecast begins. */
+  /** When the backup is deleted, never before the forecast starts. Undefined if it outlasts the forecast. */
   until: Date | undefined;
   automated: boolean;
   existing: boolean;
-  /** Intervals of the schedules that keep it, in the policy's order; `manual` for one made by hand. */
+  /** The intervals of the schedules that keep the backup, in the policy's order, or `manual`. */
   heldBy: string[];
-  /** All that hold it, also only until the next one is made, with the end of each: `heldAt` asks for a date. */
+  /** All reasons to keep the backup, including temporary ones, each with its end. See `keepReasonsAt`. */
   holds: { by: string; until: Date | undefined }[];
-  /** Why it goes; left out where it stays. */
+  /** Why the backup is deleted. Absent if it is kept. */
   why?: string;
 }

@@ -7,46 +7,44 @@ import type { Held } from './judge';
 import { sortedByAge } from './order';
 import type { RetentionStop } from './guards';
 
-/** What becomes of one backup, and why. */
+/** Whether one backup is kept, and why. */
 export interface RetentionDecision {
   id: string;
   keep: boolean;
   /**
-   * What holds it: intervals of schedules as written, in the policy's order; `scheduled` where the policy has none;
-   * `manual` for all that no schedule made; `pin`; `newestVerified` (the newest whole one that is verified) and
-   * `restored` (the one that was last restored from) where nothing else does; `damaged`, `missing`, `future` for those
-   * that are set aside; `guard` where it would go and a guard stops it.
+   * The reasons to keep the backup: the intervals of schedules, in the policy's order; `scheduled` if the policy has
+   * none; `manual` if no schedule made it; `pin`; `newestVerified` (the newest complete, verified backup) and
+   * `restored` (the last restored one) if there is no other reason; `damaged`, `missing` or `future` if it is set
+   * aside; `guard` if a guard stops its deletion.
    */
   holds: readonly string[];
-  /** In words, for a row: "newest of its day (1d, 3rd of 7), …" or "6 newer of 1h". */
+  /** The reason as text, for a row: "newest of its day (1d, 3rd of 7), …" or "6 newer of 1h". */
   why: string;
 }
 
 export interface RetentionDecisions {
-  /** In the order in which the backups came. */
+  /** In the order of the given backups. */
   decisions: RetentionDecision[];
   stopped?: RetentionStop;
 }
 
 /**
- * Which backups are kept under a policy, and why: a pure function of backups, policy and clock.
+ * Decides which backups a policy keeps, and why: a pure function of the backups, the policy and the clock.
  *
- * Set aside, kept and counted nowhere, are damaged and missing ones (until a person deletes them) and those dated after
- * `now` (the clock was ahead, or was set back; until their time has come). The others compete only with those of their
- * kind (`KINDS`):
+ * Some backups are set aside, which means kept and not counted: damaged and missing ones until a user deletes them, and
+ * those dated after `now` (after a clock change) until that date. The others compete only within their kind
+ * (`BACKUP_KINDS`):
  *
- * - a schedule holds the scheduled ones that stand for one of its newest `count` intervals with a backup: the newest
- *   there, but no incomplete one where a complete one is. All scheduled ones are held where the policy has no schedule;
- * - the newest `manualCount` made by hand, and as many made before a restore, are held, all where it is left out;
- * - pinned ones are held for ever. They stand for their interval, so that pinning changes nothing for others there, and
- *   count neither for `manualCount` nor for `maxBackups`;
- * - of all those held, the oldest go where they are more than `maxBackups`;
- * - those of `staying` never go: the newest whole one that is verified, and the one that was last restored from. None at
- *   all goes while `stopOf` says so.
+ * - A schedule keeps the newest scheduled backup in each of its newest `count` intervals that have a backup, preferring
+ * complete ones. Without a schedule, all scheduled backups are kept.
+ * - The newest `manualCount` manual backups are kept, and as many safety backups. Default: all.
+ * - Pinned backups are always kept. They represent their interval, so pinning does not affect others, and they count
+ * for neither `manualCount` nor `maxBackups`.
+ * - If more than `maxBackups` remain, the oldest are deleted.
+ * - The backups of `alwaysKept` are never deleted, and nothing is deleted while `pruneStopOf` returns a stop.
  *
- * @param given the policy, where there is one
- * @returns decisions in the order of `backups`, which matters for nothing else; equal times are told apart by id
- * @throws RangeError where the policy's time zone is none
+ * @returns decisions in the order of `backups`, which does not affect them; equal times are ordered by ID
+ * @throws RangeError if the policy's time zone is invalid
  */
 export function decide(
   given: VaultRetention | undefined,
@@ -81,7 +79,7 @@ const NO_POLICY: RetentionStop = {
   next: 'Add schedules, manualCount or maxBackups to the policy of the cluster.',
 };
 
-/** What holds many at once is told by one list: a hundred thousand of them take their time. */
+/** Shared arrays, because allocating one for each of a hundred thousand backups is slow. */
 const NOTHING: readonly string[] = Object.freeze([]);
 const GUARD: readonly string[] = Object.freeze(['guard']);
 
@@ -89,7 +87,7 @@ function isSilent({ schedules = [], manualCount, maxBackups }: VaultRetention): 
   return schedules.length === 0 && manualCount === undefined && maxBackups === undefined;
 }
 
-/** @param what what holds it, or why it goes */
+/** @param outcome the reasons to keep the backup, or the reason to delete it */
 function told(
   id: string,
   what: Held | string,

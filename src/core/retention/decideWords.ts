@@ -18,17 +18,17 @@ const MONTHS = [
 ] as const;
 const DAY = 86_400_000;
 
-/** Moments and intervals as a person says them who knows today's date. */
+/** Formats times and intervals for people, relative to today's date. */
 export interface DateWords {
-  /** `21 November`, `21 November 2025`: the year where it is another. */
+  /** `21 November`, or `21 November 2025` in another year. */
   day(time: number): string;
   /** `21 November, 14:05`. */
   moment(time: number): string;
-  /** The interval of the calendar in which a moment lies: `21 November`, `the week of 16 November`, `2026`. */
+  /** The calendar interval that contains a time: `21 November`, `the week of 16 November`, `2026`. */
   interval(time: number, rhythm: Interval): string;
 }
 
-/** @param zone whose wall clock is meant. Default: UTC */
+/** @param zone default: UTC */
 export function dateWords(now: Date, zone?: string): DateWords {
   const thisYear = new Date(wallOf(now.getTime(), zone)).getUTCFullYear();
   const ofWall = (wall: number) => {
@@ -53,7 +53,7 @@ export function dateWords(now: Date, zone?: string): DateWords {
       }
       if (unit === 'w') return `the ${span(rhythm)} of ${ofWall(wall)}`;
       if (unit !== 'd') return `${ofWall(wall)}, ${clock(wall, unit === 's')}`;
-      // Where a zone left the first of several days out, `start` is a later one.
+      // If the time zone skipped the first of several days, `start` is a later day.
       return number === 1 ? ofWall(wall) : `the ${span(rhythm)} from ${ofWall(wall)}`;
     },
   };

@@ -5,15 +5,16 @@ import { soundSchedules } from './rule';
 import type { RetainedBackup, RetentionPolicy, ExistingBackup } from './settings';
 
 /**
- * Which backups there will be under a policy, and how long each: a pure function of policy, backups and time.
+ * Forecasts which backups will exist under a policy, and for how long: a pure function of the policy, the backups and
+ * the time.
  *
- * As Upsun words it: schedules of interval and count, `manualCount`, and `maxBackups` of both together. What follows
- * is our reading, as no description says it: an automated backup is made once in each finest interval, counted from the
- * newest automated one there is, or from `from` where there is none; coarser schedules make none of their own, they
- * hold one of those (`termsOf` says which); above `maxBackups` the oldest goes first, whether made by hand or not; one
- * with an end of its own (`expires`) is not kept beyond that. Nobody is assumed to make any by hand.
+ * The model is Upsun's: schedules with an interval and a count, `manualCount`, and `maxBackups` for all. The following
+ * is our interpretation, because it is not documented. One automated backup is made per shortest interval, counted from
+ * the newest automated backup or else from `from`. Longer schedules make none, but keep some of those (see
+ * `applySchedule`). Above `maxBackups`, the oldest backup is deleted first, even a manual one. No backup is kept beyond
+ * its `expires`. No new manual backups are assumed.
  *
- * @param existing in any order; those that go at once have `from` as their `until`
+ * @param existing in any order; those that are deleted immediately get `from` as their `until`
  * @param until the end of the forecast
  * @returns oldest first
  */
@@ -29,12 +30,12 @@ export function forecast(
   return courseOf(policy, backups, { from: from.getTime(), until: until.getTime() });
 }
 
-/** Those of a forecast that are there at a moment. */
+/** Returns the backups of a forecast that exist at a time. */
 export function present(backups: readonly ForecastBackup[], at: Date): ForecastBackup[] {
   return backups.filter(({ made, until }) => made <= at && (until === undefined || at < until));
 }
 
-/** What holds a backup at a moment: the newest one is held by every schedule until the next one is made. */
+/** Returns the reasons to keep a backup at a time. Every schedule keeps the newest backup until the next is made. */
 export function heldAt({ holds }: ForecastBackup, at: Date): string[] {
   return holds.filter(({ until }) => until === undefined || at < until).map(({ by }) => by);
 }
@@ -68,16 +69,16 @@ function coming(
   }
 }
 
-/** A backup that would stay longer if the policy stayed as it is. */
+/** A backup that a policy change deletes earlier. */
 export interface SoonerBackup {
   backup: RetainedBackup;
-  /** When it would have gone; undefined: not within the time looked at. */
+  /** The deletion time under the old policy. Undefined if that is after the forecast. */
   before: Date | undefined;
   after: Date;
   why: string;
 }
 
-/** Backups by what they are of, in the order in which they come; those of a platform that names none under ''. */
+/** Groups backups by `group`, in the given order. Backups without a group are under ''. */
 export function byGroup<T extends { group?: string }>(backups: readonly T[]): Map<string, T[]> {
   const groups = new Map<string, T[]>();
   for (const backup of backups) {
@@ -88,9 +89,9 @@ export function byGroup<T extends { group?: string }>(backups: readonly T[]): Ma
 }
 
 /**
- * Which of the backups there are go sooner under another policy, by `forecast`, each group by itself.
+ * Returns the existing backups that a new policy deletes earlier. Each group is forecast separately.
  *
- * @param time from now on, and how far is looked
+ * @param time the period of the forecast
  */
 export function goingSooner(
   policies: { before: RetentionPolicy; after: RetentionPolicy },

@@ -10,40 +10,39 @@ import { isSound } from './guards';
 import { olderFirst } from './order';
 import { retentionOf } from './settings';
 
-/** Of how many backups the mean is taken that tells how big coming ones will be. */
+/** The size of future backups is the mean of this many recent ones. */
 const SAMPLES = 10;
 
-/** A backup of a vault that is there or will be, and how long. */
+/** An existing or future backup in a vault, with its lifetime. */
 export interface VaultForecastBackup extends ForecastBackup {
-  /** Of one that will be made: a guess. */
+  /** An estimate, for a future backup. */
   bytes: number;
   pinned: boolean;
 }
 
-/** How big coming backups will be. */
+/** The estimated size of future backups. */
 export interface SizeGuess {
   bytes: number;
-  /** What it is the mean of: the newest sound `scheduled` ones, of `all` sound ones, or nothing: there is `none`. */
+  /** The basis of the mean: the newest usable `scheduled` backups, `all` usable ones, or `none`. */
   of: 'scheduled' | 'all' | 'none';
-  /** Of how many. */
+  /** The number of backups in the mean. */
   count: number;
 }
 
 export interface VaultForecast {
   /** Oldest first. */
   backups: VaultForecastBackup[];
-  /** Of the ones to come. */
   size: SizeGuess;
 }
 
 /**
- * Which backups a vault will hold of a cluster under a policy, and how long each: what `decide` leaves at any date
- * where it is asked after every backup. It takes for granted that each planned backup is made when it is due, that all
- * are checked and found sound, and that nobody makes one by hand: the guards stop nothing.
+ * Forecasts a cluster's backups in a vault: what `decideRetention` would keep if it ran after every backup. It assumes
+ * that each scheduled backup is made on time and verified as intact, that no manual ones are made, and so that no guard
+ * stops pruning.
  *
- * @param backups in any order; those that go at once have `now` as their `until`
+ * @param backups in any order; those that are deleted immediately get `now` as their `until`
  * @param until the end of the forecast
- * @param options `key` as in `dueOf`, for the jitter; `keep` says how long they stay, where that is not the policy
+ * @param options `key` is for the jitter, see `backupDueOf`; `keep` overrides the policy's retention
  */
 export function forecastVault(
   policy: VaultRetention & Rhythm,
@@ -76,7 +75,9 @@ export function forecastVault(
   return { backups: all, size };
 }
 
-/** Those of a vault's forecast that are there at a moment; one dated after it is there all the same. */
+/**
+ * Returns the backups of a vault's forecast that exist at a time. An existing backup counts even if its date is later.
+ */
 export function presentInVault(
   backups: readonly VaultForecastBackup[],
   at: Date,
@@ -86,12 +87,12 @@ export function presentInVault(
   );
 }
 
-/** The bytes of the backups that are there at a moment, as far as can be known. */
+/** Returns the estimated total size of the backups at a time. */
 export function storageAt(backups: readonly VaultForecastBackup[], at: Date): number {
   return presentInVault(backups, at).reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-/** What the backups take when a stretch of time begins, and at their highest, with the moment of that. */
+/** Returns the total size at the start of a period, and its peak with the time of that peak. */
 export function storageOver(
   backups: readonly VaultForecastBackup[],
   { from, until }: { from: Date; until: Date },
@@ -102,7 +103,7 @@ export function storageOver(
       ...(end === undefined ? [] : [[end.getTime(), -bytes] as [number, number]]),
     ],
   );
-  // What goes as another comes makes room first.
+  // At equal times, deletions come before new backups.
   changes.sort(([a, plus], [b, minus]) => a - b || plus - minus);
   const now = storageAt(backups, from);
   let bytes = 0;
@@ -115,7 +116,7 @@ export function storageOver(
   return { now, highest };
 }
 
-/** How big the next backups will be, from those there are. */
+/** Estimates the size of future backups from the existing ones. */
 export function sizeOfComing(backups: readonly PolicyBackup[]): SizeGuess {
   const sound = backups.filter(isSound);
   const scheduled = sound.filter((backup) => backup.scheduled).sort(olderFirst);
@@ -131,7 +132,7 @@ interface Coming {
   at: number;
 }
 
-/** When backups will be made: at once where one is due, then at each planned moment. */
+/** Returns the times of future backups: now if one is due, then each scheduled time. */
 function momentsToCome(
   policy: VaultRetention & Rhythm,
   backups: readonly PolicyBackup[],
@@ -151,7 +152,7 @@ function asComing({ id, at }: Coming, bytes: number): PolicyBackup {
   return { id, ...made, check: 'ok', bytes, alike: '' };
 }
 
-/** A damaged or missing one: it stays until a person deletes it. */
+/** A damaged or missing backup is kept until a user deletes it. */
 function asAside({ id, created, scheduled, pinned, missing, bytes }: PolicyBackup) {
   const by = missing ? 'missing' : 'damaged';
   return {
@@ -167,7 +168,7 @@ function asAside({ id, created, scheduled, pinned, missing, bytes }: PolicyBacku
   };
 }
 
-/** One dated after now is held until its time has come, whatever holds it then. */
+/** A backup with a future date is kept until that date, in addition to its other reasons. */
 function waiting({
   heldBy,
   holds,

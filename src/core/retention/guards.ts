@@ -3,30 +3,30 @@ import type { PolicyBackup } from '../policy/policyBackup';
 import type { VaultRetention } from '../config/policy';
 import type { DateWords } from './decideWords';
 
-/** How much smaller, in percent, the newest backup may be than the one before where the policy does not say. */
+/** By how many percent the newest backup may be smaller than the previous one, unless the policy sets it. */
 export const SMALLER_BY = 50;
 
-/** Whether a backup counts as one at all: its content lies there and no check has found it damaged. */
+/** Whether a backup's file exists and was not found damaged. */
 export function isSound({ missing, check }: PolicyBackup): boolean {
   return !missing && check !== 'damaged';
 }
 
-/** Whether a backup is known to be good. */
+/** Whether a backup's file exists and was verified as intact. */
 export function isVerified({ missing, check }: PolicyBackup): boolean {
   return !missing && check === 'ok';
 }
 
-/** Whether all of a cluster is in a backup: nothing was left out by choice, and nothing is missing. */
+/** Whether a backup covers the whole cluster: nothing was deliberately left out, and nothing is missing. */
 export function isWhole({ part, incomplete }: Pick<PolicyBackup, 'part' | 'incomplete'>): boolean {
   return part !== true && incomplete === undefined;
 }
 
 /**
- * The backups that a cluster would be restored from, by their index: the newest complete backup that is known to be good. As
- * long as there is none, the newest known to be good and the newest complete backup.
+ * Returns the indexes of the backups you would restore from: the newest that is complete and verified, or else the
+ * newest verified one and the newest complete one.
  *
  * @param byAge oldest first
- * @param time now: what is dated after it is not looked at
+ * @param time the current time; later backups are ignored
  */
 export function lastGood(byAge: readonly PolicyBackup[], time: number): number[] {
   const newest = (is: (backup: PolicyBackup) => boolean) =>
@@ -36,7 +36,7 @@ export function lastGood(byAge: readonly PolicyBackup[], time: number): number[]
   return [...new Set(found)].filter((index) => index >= 0);
 }
 
-/** The backup that was last restored from, by its index; -1 where none was. */
+/** Returns the index of the last restored backup, or -1. */
 export function lastRestored(backups: readonly Pick<PolicyBackup, 'restored'>[]): number {
   let [last, latest] = [-1, -Infinity];
   for (let index = 0; index < backups.length; index += 1) {
@@ -46,14 +46,14 @@ export function lastRestored(backups: readonly Pick<PolicyBackup, 'restored'>[])
   return last;
 }
 
-/** A backup that never goes, by its index, whatever the policy says. */
+/** A backup, by index, that is kept regardless of the policy. */
 interface Staying {
   index: number;
   by: string;
   why: string;
 }
 
-/** As in `lastGood`; and the one that was last restored from. */
+/** Returns the backups of `lastGoodIndexes`, and the last restored one. */
 export function staying(byAge: readonly PolicyBackup[], time: number): Staying[] {
   const all = lastGood(byAge, time).map((index): Staying => {
     const backup = byAge[index] as PolicyBackup;
@@ -66,7 +66,7 @@ export function staying(byAge: readonly PolicyBackup[], time: number): Staying[]
   });
   const index = lastRestored(byAge);
   const restored = byAge[index];
-  // One that is set aside stays as it is.
+  // A backup that is set aside is kept anyway.
   if (restored !== undefined && restored.created <= time && isSound(restored)) {
     all.push({ index, by: 'restored', why: 'the last restored backup is always kept' });
   }
@@ -74,9 +74,9 @@ export function staying(byAge: readonly PolicyBackup[], time: number): Staying[]
 }
 
 /**
- * Why nothing may go while the newest backup is what it is; undefined where it is as it should be.
+ * Returns why the state of the newest backup stops pruning, if it does.
  *
- * @param backups oldest first, none of them dated after now
+ * @param backups oldest first, without future dates
  */
 export function stopOf(
   { smallerBy = SMALLER_BY }: Pick<VaultRetention, 'smallerBy'>,
@@ -120,7 +120,7 @@ export function stopOf(
   };
 }
 
-/** The newest sound one of the same kind that is older. */
+/** Returns the previous usable backup of the same kind. */
 function oneBefore(
   backups: readonly PolicyBackup[],
   newest: PolicyBackup,
@@ -133,10 +133,9 @@ function oneBefore(
 }
 
 /**
- * What a person should know before a backup is deleted by hand: whether it is one that no policy would take.
+ * Returns warnings for the manual deletion of a backup that no policy would delete.
  *
- * @param backups all of the cluster, in any order
- * @returns none where nothing speaks against it
+ * @param backups all backups of the cluster, in any order
  */
 export function beforeDeletion(
   id: string,
@@ -164,7 +163,7 @@ export function beforeDeletion(
   ];
 }
 
-/** Why nothing goes for now, though something would. */
+/** Why nothing is deleted for now, although the policy would delete something. */
 export interface RetentionStop {
   code: 'noPolicy' | 'newestUnverified' | 'newestDamaged' | 'newestMissing' | 'newestSmaller';
   text: string;

@@ -9,13 +9,12 @@ export interface Interval {
   unit: IntervalUnit;
 }
 
-/** Whose backups an interval is for: platforms know no seconds and no minutes. */
+/** Where the backups are stored. Platforms support neither seconds nor minutes. */
 export type Whose = 'platform' | 'vault';
 
 const FORM = /^([1-9]\d{0,3})([smhdwMy])$/;
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
-/** What a unit is called. */
 export const UNIT_NAMES = {
   s: 'second',
   m: 'minute',
@@ -25,7 +24,7 @@ export const UNIT_NAMES = {
   M: 'month',
   y: 'year',
 } as const;
-/** Units of one length, in milliseconds: of UTC, where a day has 24 hours. */
+/** The units with a fixed length, in milliseconds. A day has 24 hours, as in UTC. */
 const FIXED: Partial<Record<IntervalUnit, number>> = {
   s: 1000,
   m: 60_000,
@@ -33,12 +32,12 @@ const FIXED: Partial<Record<IntervalUnit, number>> = {
   d: DAY,
   w: 7 * DAY,
 };
-/** In the mean of 400 years of the calendar, for comparing only. */
+/** The mean over 400 calendar years, used only for comparing. */
 const MEAN_MONTH = (146_097 * DAY) / 4800;
 /** 1 January 1970 was a Thursday; weeks begin on Monday. */
 const DAYS_BEFORE_THURSDAY = 3;
 
-/** An interval as it is written, `2h` or `1M`; undefined where it is none. */
+/** Parses `2h` or `1M`. Returns undefined if the text is invalid. */
 export function parseInterval(text: string, whose: Whose = 'platform'): Interval | undefined {
   const [, number, unit] = FORM.exec(text) ?? [];
   if (number === undefined || unit === undefined) return undefined;
@@ -46,7 +45,7 @@ export function parseInterval(text: string, whose: Whose = 'platform'): Interval
   return { number: Number(number), unit: unit as IntervalUnit };
 }
 
-/** What is wrong with an interval, said as one types it; undefined where it is right. */
+/** Returns why an interval is invalid, for validation while the user types. */
 export function intervalProblem(text: string, whose: Whose = 'platform'): string | undefined {
   if (parseInterval(text, whose) !== undefined) return undefined;
   if (text.trim() === '') return 'An interval is a number and a unit: 2h, 1d, 1w, 1M or 1y.';
@@ -68,15 +67,15 @@ export function intervalWords({ number, unit }: Interval): string {
   return number === 1 ? `every ${UNIT_NAMES[unit]}` : `every ${number} ${UNIT_NAMES[unit]}s`;
 }
 
-/** A vault's interval as it is written, in those words; what is none stands as it is. */
+/** Parses and formats a vault's interval: `every 2 weeks`. Invalid text is returned unchanged. */
 export function rhythmText(interval: string): string {
   const parsed = parseInterval(interval, 'vault');
   return parsed === undefined ? interval : intervalWords(parsed);
 }
 
 /**
- * That many intervals later, or earlier where `times` is negative. True to the calendar, in UTC: months and years keep
- * their day, or take the last of a month that is too short, counted from `date` each time, so that the 31st comes back.
+ * Adds an interval `times` times, which may be negative, using the UTC calendar. Months and years keep their day, or
+ * use the last day of a shorter month. It always counts from `date`, so that the 31st comes back.
  */
 export function addInterval(date: Date, { number, unit }: Interval, times = 1): Date {
   const length = FIXED[unit];
@@ -90,46 +89,45 @@ export function addInterval(date: Date, { number, unit }: Interval, times = 1): 
 }
 
 /**
- * Which interval of the calendar a moment lies in, counted on without a gap: days, weeks from Monday, months and years
- * of a time zone; hours, minutes and seconds of UTC, which no clock change makes longer or shorter. Several units in one
- * are counted from the same beginning, so that it hangs on no backup which they are. Never less for a later moment.
+ * Returns the consecutive number of the calendar interval that contains a time. It never decreases as time goes on.
+ * Days, weeks (from Monday), months and years use the time zone. Hours, minutes and seconds use UTC, so that clock
+ * changes don't affect their length. Multiples of a unit count from a fixed origin, independent of any backup.
  *
  * @param time milliseconds since 1970
- * @param zone as Intl knows it, `Europe/Berlin`. Default: UTC
- * @throws RangeError where there is no such zone
+ * @param zone an Intl name, `Europe/Berlin`. Default: UTC
+ * @throws RangeError if the zone is invalid
  */
 export function bucketOf(time: number, { number, unit }: Interval, zone?: string): number {
   return Math.floor(unitsBefore(isOfZone(unit) ? wallOf(time, zone) : time, unit) / number);
 }
 
 /**
- * When the interval of the calendar began in which a moment lies.
+ * Returns the start of the calendar interval that contains a time, in milliseconds since 1970.
  *
- * @param after so much later by the zone's wall clock, in milliseconds: a time of day for intervals of days and more; it
- * may be later than `time` then. A time that the clock leaves out is the moment at which it leaps
- * @returns milliseconds since 1970
+ * @param after wall-clock milliseconds to add: a time of day, for intervals of days or longer. The result may then be
+ *   later than `time`. A time that the clock skips becomes the moment of the jump
  */
 export function startOfBucket(time: number, rhythm: Interval, zone?: string, after = 0): number {
   return startOf(bucketOf(time, rhythm, zone), rhythm, zone, after);
 }
 
-/** When the next interval of the calendar begins, as `startOfBucket`: days that a zone skips are left out. */
+/** Like `startOfBucket`, for the next interval. Days that a zone skips are left out. */
 export function nextBucket(time: number, rhythm: Interval, zone?: string, after = 0): number {
   const next = startOf(bucketOf(time, rhythm, zone) + 1, rhythm, zone, 0);
   return after === 0 ? next : startOfBucket(next, rhythm, zone, after);
 }
 
-/** For finding the finest of several: negative where `a` is shorter. Months and years count with their mean length. */
+/** Negative if `a` is shorter. Months and years count with their mean length. */
 export function compareIntervals(a: Interval, b: Interval): number {
   return meanLength(a) - meanLength(b);
 }
 
-/** Whether the wall clock of a zone says when the unit begins. */
+/** Whether the start of the unit depends on the time zone. */
 function isOfZone(unit: IntervalUnit): boolean {
   return unit === 'd' || unit === 'w' || unit === 'M' || unit === 'y';
 }
 
-/** When a counted interval begins. */
+/** Returns the start of the interval with this number. */
 function startOf(
   bucket: number,
   { number, unit }: Interval,
@@ -141,7 +139,7 @@ function startOf(
   return momentOf(wallOfUnit(units, unit) + after, zone);
 }
 
-/** What the wall shows as the unit begins that is counted so by `unitsBefore`. */
+/** Returns the wall-clock time at which a unit starts, given its number from `unitsBefore`. */
 function wallOfUnit(units: number, unit: IntervalUnit): number {
   if (unit === 'd') return units * DAY;
   if (unit === 'w') return (units * 7 - DAYS_BEFORE_THURSDAY) * DAY;

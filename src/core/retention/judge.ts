@@ -8,26 +8,26 @@ import type { Sorted } from './order';
 import { byHandEndedBy, reasonsOf, soundSchedules, STILL_HELD, termsOf } from './rule';
 import type { Reason } from './rule';
 
-/** What holds a backup, and how that is said. */
+/** The reasons to keep a backup, as codes and as text. */
 export interface Held {
   holds: string[];
   why: string[];
 }
 
-/** What becomes of backups, by their index. */
+/** The outcome for each backup, by index. */
 export interface Judgement {
-  /** Undefined for one that goes. */
+  /** Undefined for a backup that is deleted. */
   held: (Held | undefined)[];
-  /** Why one goes. */
+  /** Returns why a backup is deleted. */
   goesBy: (index: number) => string;
 }
 
-/** Notes that something holds the backup of that index. */
+/** Adds a reason to keep the backup at an index. */
 export type Hold = (index: number, by: string, why: string) => void;
 
 /**
- * What a policy holds, by the rules that `decide` tells; of its guards those that hold a single backup. Backups are meant by
- * their index among those sorted by age.
+ * Applies the rules described at `decideRetention`, including the guards that keep single backups. Indexes refer to the
+ * backups sorted by age.
  */
 export function judge(
   policy: VaultRetention,
@@ -75,13 +75,13 @@ export function judge(
 
 /** Backups by their index, oldest first. */
 interface ByKind {
-  /** Which of `KINDS` each is of; `ASIDE` for one that is set aside. */
+  /** The index in `BACKUP_KINDS` of each backup, or `ASIDE` if it is set aside. */
   kindsOf: Uint8Array;
-  /** The indexes of each kind, and when each of them was begun. */
+  /** The indexes and start times of the backups of each kind. */
   kinds: { indexes: Uint32Array; times: Float64Array }[];
-  /** Which of its kind each is. */
+  /** The position of each backup within its kind. */
   places: Uint32Array;
-  /** 1 for an incomplete one. */
+  /** 1 for an incomplete backup. */
   lacking: Uint8Array;
   pins: number[];
   aside: number[];
@@ -97,7 +97,7 @@ function byKind({ given, places: order }: Sorted, time: number): ByKind {
   const counts = new Uint32Array(KINDS.length + 1);
   const pins: number[] = [];
   const aside: number[] = [];
-  // As they lie in memory: a hundred thousand backups are slow to look at in any other order.
+  // Iterate in memory order: any other order is slow for a hundred thousand backups.
   given.forEach((backup, place) => {
     const index = order[place] as number;
     const isAside = backup.created > time || !isSound(backup);
@@ -127,7 +127,10 @@ function byKind({ given, places: order }: Sorted, time: number): ByKind {
   return { kindsOf, kinds, places, lacking, pins, aside };
 }
 
-/** Those that `maxBackups` counts, oldest first. @param held what holds those that are not set aside */
+/**
+ * Returns the backups that `maxBackups` counts, oldest first.
+ * @param held the reasons of the backups that are not set aside
+ */
 function limitedOf(byAge: readonly PolicyBackup[], held: readonly (Held | undefined)[]): number[] {
   const limited: number[] = [];
   for (let index = 0; index < held.length; index += 1) {
@@ -148,23 +151,23 @@ function setAside(
   if (created > time) hold(index, 'future', 'its date is in the future: kept until then');
 }
 
-/** The scheduled backups of one kind that count. */
+/** The scheduled backups of one kind that are not set aside. */
 interface Scheduled {
   /** Oldest first. */
   indexes: Uint32Array;
-  /** When each was begun. */
+  /** The start time of each backup. */
   times: Float64Array;
-  /** 1 where the backup of an index is incomplete. */
+  /** 1 if the backup at an index is incomplete. */
   lacking: Uint8Array;
-  /** Which of them the backup of an index is. */
+  /** The position within `indexes` of the backup at an index. */
   places: Uint32Array;
   words: DateWords;
 }
 
-/** Why the backup of an index goes, where nothing holds it. */
+/** Returns why the backup at an index is deleted, if there is no reason to keep it. */
 type WhyGone = (index: number) => string;
 
-/** What schedules hold of a kind; all of them where there is no schedule. */
+/** Keeps the backups of one kind according to the schedules, or all if there is no schedule. */
 export function judgeScheduled(
   { schedules = [], timeZone }: VaultRetention,
   { indexes, times, lacking, places: orders, words }: Scheduled,
@@ -184,7 +187,7 @@ export function judgeScheduled(
     for (let at = indexes.length - 1; at >= 0; at -= 1) {
       if (terms.endedBy[at] !== STILL_HELD) continue;
       const which = words.interval(times[at] ?? NaN, rhythm);
-      // How many of the newest intervals with a backup reach down to it.
+      // The position of this interval among those with a backup, newest first.
       const rank = terms.count - (terms.intervals[at] ?? NaN);
       const why = `newest of ${which} (${interval}, ${rank} of ${count})`;
       hold(indexes[at] as number, interval, why);
@@ -196,9 +199,9 @@ export function judgeScheduled(
 }
 
 /**
- * The newest `manualCount` of a kind are held.
+ * Keeps the newest `manualCount` backups of one kind.
  *
- * @param indexes oldest first, of those of the kind that count and are not pinned
+ * @param indexes the backups of that kind that are neither set aside nor pinned, oldest first
  */
 export function judgeByHand(
   { manualCount }: VaultRetention,
@@ -221,19 +224,19 @@ export function judgeByHand(
 
 interface Joined {
   text: string;
-  /** How the last of them begins. */
+  /** The beginning of the last reason. */
   beginning: string;
-  /** The same with one of the next schedule's reasons. */
+  /** The cached continuations, by the role in the next schedule. */
   next: (Joined | undefined)[];
 }
 
-/** Reasons of several schedules joined: few differ among many backups, so each is put together once. */
+/** Joins the reasons of several schedules. Many backups share few combinations, so each is built only once. */
 class Reasons {
   private readonly none: Joined = { text: '', beginning: '', next: [] };
 
   constructor(private readonly reasons: readonly (readonly Reason[])[]) {}
 
-  /** @param roles for each schedule: which of its reasons is meant, for all backups */
+  /** @param roles for each schedule, the role of every backup */
   of(roles: readonly Uint8Array[], at: number): string {
     let joined = this.none;
     for (let schedule = 0; schedule < roles.length; schedule += 1) {

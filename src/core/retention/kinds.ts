@@ -1,9 +1,9 @@
 import type { PolicyBackup } from '../policy/policyBackup';
 
-/** Backups compete for their place only with those of the same scope (the whole, or a part) and the same origin. */
+/** Backups compete only with those of the same scope (whole or partial) and the same origin. */
 export interface Kind {
   scheduled: boolean;
-  /** How they came to be. */
+  /** Describes the origin. */
   text: string;
 }
 
@@ -16,7 +16,7 @@ export const KINDS: readonly Kind[] = [
   { scheduled: false, text: 'made before a restore, of a part' },
 ];
 
-/** Which of `KINDS` a backup is of. */
+/** Returns a backup's index in `BACKUP_KINDS`. */
 export function kindOf(backup: Pick<PolicyBackup, 'scheduled' | 'safety' | 'part'>): number {
   const origin = backup.scheduled ? 0 : backup.safety === true ? 4 : 2;
   return backup.part === true ? origin + 1 : origin;

@@ -3,20 +3,23 @@ import type { ExistingBackup, RetentionPolicy } from './settings';
 type Limit = keyof Pick<RetentionPolicy, 'manualCount' | 'maxBackups'>;
 type Limited = Pick<ExistingBackup, 'created' | 'automated'>;
 
-/** What a further backup takes the place of. */
+/** A backup that is deleted to make room for a new one. */
 export interface Displaced<T> {
   backup: T;
-  /** The limit that it goes by. */
+  /** The limit that causes the deletion. */
   by: Limit;
 }
 
-/** Those above a limit: the oldest go first, whoever made them. @param backups oldest first */
+/**
+ * Returns the oldest backups that exceed a limit, whatever their origin.
+ * @param backups oldest first
+ */
 export function beyond<T>(backups: readonly T[], most: number | undefined): T[] {
   return backups.slice(0, most === undefined ? 0 : Math.max(0, backups.length - most));
 }
 
 /**
- * The same where some stay whatever the limit says. Those count for it, and so does the newest, which always stays.
+ * Like `overLimit`, but the newest backup and the protected ones are always kept. They still count for the limit.
  *
  * @param backups oldest first
  */
@@ -32,11 +35,11 @@ export function beyondBut<T>(
 }
 
 /**
- * Which backups go once one more has been made by hand: of those made by hand all but the newest `manualCount`, then
- * of what is left, of both kinds, all but the newest `maxBackups`. The further one is the newest of all. `forecast` goes
- * by the same limits; that the oldest goes whoever made it is our reading (docs/upsun.md).
+ * Returns the backups that one more manual backup would delete: first the manual ones beyond `manualCount`, then any
+ * beyond `maxBackups`. `forecastBackups` uses the same limits. That the oldest is deleted whatever its origin is our
+ * interpretation (docs/upsun.md).
  *
- * @param backups those of one environment, in any order; one whose time can't be read counts as the oldest
+ * @param backups the backups of one environment, in any order; one with an invalid time counts as the oldest
  * @returns oldest first
  */
 export function displacedByAnother<T extends Limited>(

@@ -1,21 +1,21 @@
 import type { PolicyBackup } from '../policy/policyBackup';
 
-/** What tells the order of backups. */
+/** The fields that order backups. */
 export interface Aged {
   id: string;
   /** Milliseconds since 1970. */
   created: number;
 }
 
-/** Backups in the order in which retention sees them: equal times are told apart by id. */
+/** Compares backups by age, and by ID if their times are equal. */
 export function olderFirst(a: Aged, b: Aged): number {
   return a.created - b.created || (a.id < b.id ? -1 : a.id > b.id ? 1 : 0);
 }
 
-/** Backups as they came, and oldest first. */
+/** Backups in their given order, and oldest first. */
 export interface Sorted<T extends Aged = PolicyBackup> {
   given: readonly T[];
-  /** Where each of them stands among those sorted by age. */
+  /** The position in `byAge` of each given backup. */
   places: Uint32Array;
   byAge: readonly T[];
 }
@@ -31,8 +31,8 @@ export function sortedByAge<T extends Aged>(given: readonly T[]): Sorted<T> {
 }
 
 /**
- * The indexes of backups, oldest first. A vault hands them out in order, or the other way round, which is not sorted
- * anew; else they are sorted as packed numbers, several times faster than by a comparison of objects.
+ * Returns the indexes of backups, oldest first. A vault lists them in order or in reverse, which needs no sorting.
+ * Otherwise they are sorted as packed numbers, which is several times faster than comparing objects.
  */
 function indexesByAge(backups: readonly Aged[]): Uint32Array {
   const many = backups.length;
@@ -44,7 +44,7 @@ function indexesByAge(backups: readonly Aged[]): Uint32Array {
     if (created < least) least = created;
     if (created > most) most = created;
   }
-  // Time and index share the 53 bits of a whole number.
+  // The time and the index share the 53 bits of an integer.
   const grain = Math.max(1, Math.ceil((most - least) / (Number.MAX_SAFE_INTEGER / many - 1)));
   const packed = new Float64Array(many);
   for (let index = 0; index < many; index += 1) {
@@ -73,7 +73,7 @@ function isInOrder(backups: readonly Aged[], direction: 1 | -1): boolean {
   return true;
 }
 
-/** Sorts those whose times the packed numbers could not tell apart. */
+/** Sorts the backups whose packed times are equal. */
 function sortAlike(indexes: Uint32Array, backups: readonly Aged[]): void {
   if (indexes.length < 2) return;
   indexes.sort((a, b) => olderFirst(backups[a] as Aged, backups[b] as Aged));

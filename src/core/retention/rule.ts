@@ -3,15 +3,15 @@ import type { Interval, Whose } from './interval';
 import { span } from './decideWords';
 import type { RetentionPolicy, RetentionSchedule } from './settings';
 
-// What a policy says about one backup among others of its kind, once for all: `judge` asks what is held now, `holdsOf`
-// until when.
+// The one rule for a backup among others of its kind. `applyPolicy` uses it for what is kept now, and `keepReasonsOf`
+// for how long.
 
-/** A schedule that can be kept to. */
+/** A schedule with a valid interval and count. */
 export interface SoundSchedule extends RetentionSchedule {
   rhythm: Interval;
 }
 
-/** Those of a policy's schedules that can be kept to; one with another interval or count makes and holds nothing. */
+/** Returns the valid schedules of a policy. An invalid one makes and keeps nothing. */
 export function soundSchedules(
   { schedules }: Pick<RetentionPolicy, 'schedules'>,
   whose?: Whose,
@@ -23,39 +23,38 @@ export function soundSchedules(
   });
 }
 
-/** What a backup is in its interval of the calendar. */
+/** The role of a backup in its calendar interval. */
 export const ROLE = {
-  /** A newer one takes its place. */
+  /** A newer backup replaces it. */
   passed: 0,
-  /** It stands for the interval: the newest, or the newest complete one where there is one. */
+  /** It represents the interval: the newest complete backup, or else the newest. */
   stands: 1,
-  /** Incomplete, where a complete one is there already. */
+  /** It is incomplete, and the interval already has a complete backup. */
   incomplete: 2,
 } as const;
 
-/** Nothing ends it. */
+/** No backup replaces this one. */
 export const STILL_HELD = -1;
 
-/** What a schedule does with backups, in their order. */
+/** The result of one schedule for each backup, in their order. */
 export interface Terms {
-  /** Which backup each makes way for, as that one is made: itself where it was never held; or `STILL_HELD`. */
+  /** The index of the backup that replaces each one: its own if it was never kept, or `STILL_KEPT`. */
   endedBy: Int32Array;
-  /** One of `ROLE` each. */
+  /** A `ROLE` for each backup. */
   roles: Uint8Array;
-  /** Which of the intervals with a backup each lies in, counted from 0, the oldest. */
+  /** The interval of each backup, counting from 0 and only intervals with a backup. */
   intervals: Uint32Array;
   /** How many intervals have a backup. */
   count: number;
 }
 
 /**
- * A schedule holds the newest backup of each interval of the calendar (so that one made late, or twice, does no harm; an
- * incomplete one only where no complete one is), for as long as fewer than `count` later intervals have one. An interval
- * without a backup does not count.
+ * A schedule keeps the newest backup of each calendar interval, so that a late or duplicate backup does no harm. It
+ * keeps an incomplete one only if there is no complete one. The backup is kept until `count` later intervals have one;
+ * empty intervals don't count.
  *
- * @param times of all that were made, oldest first, milliseconds since 1970
- * @param zone as in `bucketOf`
- * @param lacks whether the backup at a place is incomplete
+ * @param times of all backups that were made, oldest first, in milliseconds since 1970
+ * @param zone see `bucketOf`
  */
 export function termsOf(
   times: ArrayLike<number>,
@@ -66,10 +65,10 @@ export function termsOf(
   const endedBy = new Int32Array(times.length);
   const roles = new Uint8Array(times.length);
   const intervals = new Uint32Array(times.length);
-  /** What stands for each interval. */
+  /** The backup that represents each interval. */
   const standing = new Uint32Array(times.length);
   let count = 0;
-  // The calendar is asked once for each interval, not for each backup.
+  // Use the calendar once per interval, not once per backup.
   for (let from = 0; from < times.length; count += 1) {
     const end = firstFrom(times, from, nextBucket(times[from] as number, rhythm, zone));
     intervals.fill(count, from, end);
@@ -89,7 +88,7 @@ export function termsOf(
       }
       next = at;
     }
-    // An interval counts from its first backup on, before the one is made that it will keep.
+    // An interval counts from its first backup, even before the one that represents it is made.
     const last = standing[count - most];
     if (last !== undefined) endedBy[last] = from;
     from = end;
@@ -97,7 +96,7 @@ export function termsOf(
   return { endedBy, roles, intervals, count };
 }
 
-/** The index after `from` of the first that is not before a moment: looked for in ever longer steps, then in between. */
+/** Returns the first index after `from` whose time is not before `moment`, by exponential and then binary search. */
 function firstFrom(times: ArrayLike<number>, from: number, moment: number): number {
   const isBefore = (at: number) => at < times.length && (times[at] as number) < moment;
   let before = from;
@@ -112,10 +111,10 @@ function firstFrom(times: ArrayLike<number>, from: number, moment: number): numb
   return after;
 }
 
-/** A reason in two halves: the first is said once where several schedules follow one another with it. */
+/** A reason in two parts. The first is shown only once if consecutive schedules share it. */
 export type Reason = readonly [beginning: string, rest: string];
 
-/** Why a schedule lets a backup go, by its role in the interval. */
+/** Returns why a schedule deletes a backup, indexed by role. */
 export function reasonsOf({ interval, count, rhythm }: SoundSchedule): readonly Reason[] {
   const rest = `${span(rhythm)} (${interval})`;
   const reasons: Reason[] = [];
@@ -126,10 +125,10 @@ export function reasonsOf({ interval, count, rhythm }: SoundSchedule): readonly 
 }
 
 /**
- * Of those made by hand the newest `manualCount` are held, all where it is left out: which of them the one at a place
- * makes way for, as in `Terms`.
+ * Returns the index of the manual backup that replaces the one at `at`, like `ScheduleResult.endedBy`. The newest
+ * `manualCount` are kept. Default: all.
  *
- * @param many how many of the kind were made that are not pinned
+ * @param total the number of unpinned backups of this kind that were made
  */
 export function byHandEndedBy(at: number, many: number, manualCount = Infinity): number {
   return at + manualCount < many ? at + manualCount : STILL_HELD;

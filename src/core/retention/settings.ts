@@ -3,11 +3,11 @@ import type { PlanLine } from '../plan';
 import { intervalProblem } from './interval';
 import type { Whose } from './interval';
 
-/** What a platform says about how long it keeps backups. Plain data. */
+/** The retention settings of a platform. Plain data. */
 export interface RetentionSettings {
   /** One for each kind of environment, in the platform's own order. */
   kinds: RetentionOfKind[];
-  /** Whether they may be changed; else why not. */
+  /** True if the settings can be changed, or else the reason. */
   editable: true | string;
 }
 
@@ -15,21 +15,21 @@ export interface RetentionOfKind {
   /** `production`. */
   id: string;
   title: string;
-  /** What holds now; empty where that is not known. */
+  /** The current policy. Empty if it is unknown. */
   policy: RetentionPolicy;
-  /** Nothing was ever set: the platform's default holds, which it does not tell. */
+  /** Nothing was ever set, so the platform's default applies, which it does not report. */
   isDefault: boolean;
-  /** Backups there are of this kind now, newest first, for the preview. Left out where they could not be read. */
+  /** The existing backups of this kind, newest first, for the preview. Absent if they could not be read. */
   existing?: RetainedBackup[];
 }
 
-/** A backup there is. */
+/** An existing backup with its group. */
 export interface RetainedBackup extends ExistingBackup {
-  /** What it is a backup of, where a kind has several, e.g. an environment: the policy holds for each by itself. */
+  /** What was backed up, e.g. an environment, if the kind has several. The policy applies to each group separately. */
   group?: string;
 }
 
-/** A policy for one kind. A limit that is left out stays as the platform has it; schedules are all there will be. */
+/** A new policy for one kind. An omitted limit stays unchanged, and the schedules replace all existing ones. */
 export interface RetentionChange {
   kind: string;
   policy: RetentionPolicy;
@@ -38,30 +38,30 @@ export interface RetentionChange {
 /** A change as it will be sent. */
 export interface RetentionPlan {
   change: RetentionChange;
-  /** The settings as the platform tells them, before and after, as text to be compared. */
+  /** The platform's settings before and after the change, as text for a diff. */
   before: string;
   after: string;
-  /** The very request: method and path on a line, then its body. No secret. */
+  /** The exact request: a line with the method and path, then the body. Contains no secrets. */
   request: string;
-  /** What has to be known: backups that will go. A blocker stops it. */
+  /** The backups that will be deleted. A blocker stops the change. */
   items: PlanLine[];
-  /** Of the settings as they were read. */
+  /** Identifies the settings that the plan is based on. */
   fingerprint: string;
 }
 
-/** A rhythm in which backups are made and kept: the newest `count` of them, one every `interval`. */
+/** Makes one backup every `interval`, and keeps the newest `count`. */
 export interface RetentionSchedule {
   /** A number and a unit, hours, days, weeks, months or years: `2h`, `1d`, `1w`, `1M`, `1y`. */
   interval: string;
   count: number;
 }
 
-/** How long backups are kept: one model for all systems, as Upsun words it. */
+/** How long backups are kept. All cluster types use this model, which is Upsun's. */
 export interface RetentionPolicy {
   schedules: RetentionSchedule[];
-  /** Backups made by hand that are kept; a further one takes the place of the oldest. */
+  /** How many manual backups are kept. A new one replaces the oldest. */
   manualCount?: number;
-  /** Of all backups. */
+  /** The limit for all backups. */
   maxBackups?: number;
 }
 
@@ -73,7 +73,7 @@ export function retentionOf(policy: {
   return { schedules, ...defined({ manualCount, maxBackups }) };
 }
 
-/** Something about a policy that can't be, or that is hardly meant. */
+/** A setting of a policy that is invalid, or probably a mistake. */
 export interface PolicyProblem {
   severity: 'warning' | 'blocker';
   /** Where: `schedules.0.interval`, `schedules.1.count`, `manualCount`, `maxBackups`. */
@@ -82,9 +82,9 @@ export interface PolicyProblem {
 }
 
 /**
- * What is wrong with a policy, for a page as one types and for a plan; empty where nothing is.
+ * Validates a policy, for the page while the user types and for a plan.
  *
- * @param whose backups it is for: a vault's may be of seconds and minutes
+ * @param storage a vault also allows intervals of seconds and minutes
  */
 export function policyProblems(
   policy: RetentionPolicy,
@@ -140,13 +140,12 @@ function isCount(value: number, least: number): boolean {
   return Number.isSafeInteger(value) && value >= least;
 }
 
-/** A backup that is there already. */
 export interface ExistingBackup {
   id: string;
   /** ISO 8601. */
   created: string;
   /** Made by a schedule, not by hand. */
   automated: boolean;
-  /** When the platform says that it goes, ISO 8601. */
+  /** When the platform will delete the backup, in ISO 8601. */
   expires?: string;
 }

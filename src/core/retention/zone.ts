@@ -1,23 +1,23 @@
 /**
- * The wall clock of a time zone. Times are in milliseconds since 1970; a time of the wall is told the same way, as
- * though its zone were UTC, so that a date can be read from it with the UTC functions.
+ * The wall clock of a time zone. Times are in milliseconds since 1970. A wall-clock time is stored as if its zone were
+ * UTC, so that the UTC functions can read its date.
  */
 
 const DAY = 86_400_000;
-/** Days of which the offset is kept in memory, for each zone: more than a century. */
+/** How many days are cached for each zone: more than a century. */
 const MOST_DAYS = 50_000;
 
-/** A new offset from a moment on. */
+/** A new offset, and when it starts. */
 interface Change {
   at: number;
   offset: number;
 }
 
-/** The offset at the beginning of a day of UTC, and the moment in it at which it changes. */
+/** The offset at the start of a UTC day, and its change during that day. */
 interface ZoneDay {
   offset: number;
   change: Change | undefined;
-  /** The latest that was shown before the clock was put back on the day before. */
+  /** The latest wall-clock time before the clock was set back on the previous day. */
   shownBefore: number;
 }
 
@@ -40,11 +40,11 @@ export function isTimeZone(name: string): boolean {
 }
 
 /**
- * What the wall clock of a zone shows, or has shown before where it is put back: it never runs backwards. So a day
- * begins once, also where the clock goes back over midnight.
+ * Returns a zone's wall-clock time. After the clock is set back, the result pauses instead of running backwards, so a
+ * day starts only once even if the clock goes back over midnight.
  *
- * @param name as Intl knows it, `Europe/Berlin`; UTC where it is left out
- * @throws RangeError where there is no such zone
+ * @param name an Intl name, `Europe/Berlin`. Default: UTC
+ * @throws RangeError if the zone is invalid
  */
 export function wallOf(time: number, name?: string): number {
   if (name === undefined || name === 'UTC' || !Number.isFinite(time)) return time;
@@ -53,7 +53,7 @@ export function wallOf(time: number, name?: string): number {
   return Math.max(time + change.offset, change.at + offset - 1, shownBefore);
 }
 
-/** The first moment at which the wall clock of a zone shows that time, or a later one where it leaves that time out. */
+/** Returns the first instant at which a zone's clock shows that time, or a later time if the clock skips it. */
 export function momentOf(wall: number, name?: string): number {
   if (name === undefined || name === 'UTC' || !Number.isFinite(wall)) return wall;
   const guess = wall - (wallOf(wall, name) - wall);
@@ -102,7 +102,7 @@ function changeOf(zone: Zone, day: number): Change | undefined {
   return { at: changeWithin(zone, day * DAY, offset), offset: next };
 }
 
-/** @returns the first second of the day at which the offset is no longer that of its beginning */
+/** @returns the first second of the day that has a different offset than its start */
 function changeWithin(zone: Zone, start: number, offset: number): number {
   let [before, after] = [0, DAY / 1000];
   while (after - before > 1) {

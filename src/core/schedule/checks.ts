@@ -7,7 +7,7 @@ const DUE_FROM = 3 / 4;
 
 export type CheckRhythm = NonNullable<PolicyConfig['verify']>;
 
-/** Whether a backup's last check is longer ago than the policy allows. Missing files can't be checked. */
+/** Whether a backup's last verification is older than the policy allows. Missing files can't be verified. */
 export function isCheckOverdue(rhythm: CheckRhythm, backup: PolicyBackup, now: Date): boolean {
   const every = parseInterval(rhythm.every, 'vault');
   if (every === undefined || backup.missing) return false;
@@ -16,8 +16,8 @@ export function isCheckOverdue(rhythm: CheckRhythm, backup: PolicyBackup, now: D
 }
 
 /**
- * The backup to be checked next: the one whose check is the oldest, never checked ones first; undefined where none is
- * due. One is due from three quarters of `every` on, so that none gets overdue while the agent is at it.
+ * Returns the backup to verify next, if one is due: first those never verified, then the least recently verified. A
+ * backup is due after three quarters of `every`, so that it does not become overdue while the agent works.
  */
 export function nextCheck(
   rhythm: CheckRhythm,
@@ -31,7 +31,9 @@ export function nextCheck(
   return dueAt(lastCheck(oldest, now) ?? -Infinity, every) <= now.getTime() ? oldest : undefined;
 }
 
-/** When the first check is due: now, where one is. Milliseconds since 1970; Infinity where none will be. */
+/**
+ * Returns when the next verification is due, at the earliest now, in milliseconds since 1970. Infinity if none will be.
+ */
 export function nextCheckAt(
   rhythm: CheckRhythm,
   backups: readonly PolicyBackup[],
@@ -64,7 +66,7 @@ function dueAt(last: number, every: Interval): number {
   return last + (addInterval(new Date(last), every).getTime() - last) * DUE_FROM;
 }
 
-/** A check dated after now was made under a clock that was wrong: nobody knows when, so it counts as none. */
+/** A verification with a future date was made with a wrong clock. Its real time is unknown, so it does not count. */
 function lastCheck({ checked }: PolicyBackup, now: Date): number | undefined {
   return checked === undefined || checked > now.getTime() ? undefined : checked;
 }

@@ -13,17 +13,17 @@ const MINUTE = 60 * SECOND;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
-/** The moments at which the finest schedule of a rhythm runs. Times are in milliseconds since 1970. */
+/** The times at which the schedule with the shortest interval runs, in milliseconds since 1970. */
 export interface Moments {
   /** The interval as written. */
   schedule: string;
-  /** The last one that is not after a time. */
+  /** Returns the last scheduled time that is not after `time`. */
   upTo(time: number): number;
-  /** The first one after a time. */
+  /** Returns the first scheduled time after `time`. */
   after(time: number): number;
 }
 
-/** @param key as in `dueOf` */
+/** @param key see `backupDueOf` */
 export function momentsOf(rhythm: Rhythm, key: string): Moments | undefined {
   const finest = finestOf(rhythm);
   if (finest === undefined) return undefined;
@@ -33,12 +33,12 @@ export function momentsOf(rhythm: Rhythm, key: string): Moments | undefined {
   const zone = isOfDays ? rhythm.timeZone : undefined;
   const jitter = parseInterval(rhythm.jitter ?? '', 'vault');
 
-  /** The one of the calendar's interval in which a time lies. */
+  /** Returns the scheduled time of the calendar interval that contains `time`. */
   const within = (time: number): number => {
     const start = startOfBucket(time, interval, zone, timeOfDay);
     const moment = isOfDays ? afterLeap(start, timeOfDay, zone) : start;
     if (jitter === undefined) return moment;
-    // A run never leaves its interval: else one would have two backups and the next one none.
+    // The jitter never leaves the interval, or one interval would get two backups and another none.
     const end = nextBucket(time, interval, zone) - SECOND;
     const most = Math.min(addInterval(new Date(moment), jitter).getTime(), end) - moment;
     return moment + Math.floor(partOf(key, moment) * (Math.max(0, most) / SECOND + 1)) * SECOND;
@@ -65,7 +65,10 @@ function finestOf({ schedules = [] }: Rhythm) {
     .sort((a, b) => compareIntervals(a.interval, b.interval))[0];
 }
 
-/** Where the clock leaps over a time of day: as much later as it leaps, and not all of a gap's times at its end. */
+/**
+ * If the clock skips a time of day, delays it by the length of the jump, so that the skipped times do not all land on
+ * the end of the gap.
+ */
 function afterLeap(moment: number, timeOfDay: number, zone: string | undefined): number {
   const shown = wallOf(moment, zone);
   const over = (shown % DAY) - timeOfDay;
@@ -80,21 +83,21 @@ function parseTimeOfDay(at = '00:00'): number {
 }
 
 /**
- * A part of a whole, evenly spread over keys and moments and always the same for the same, so that two agents, and one
- * after its restart, agree on it.
+ * Returns an evenly distributed fraction that depends only on the key and the time, so that all agents agree on it,
+ * even after a restart.
  *
- * @returns 0 to below 1
+ * @returns at least 0, less than 1
  */
 export function partOf(key: string, moment: number): number {
   let hash = 0x811c9dc5;
   for (const char of `${key}\n${moment}`) {
     hash = Math.imul(hash ^ (char.codePointAt(0) ?? 0), 0x01000193);
   }
-  // Keys and moments that differ in a digit only are near each other up to here.
+  // Mix the bits, because inputs that differ in one digit still have similar hashes.
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
   return ((hash ^ (hash >>> 16)) >>> 0) / 2 ** 32;
 }
 
-/** What of a policy says when backups are made. */
+/** The fields of a policy that set when backups are made. */
 export type Rhythm = Pick<PolicyConfig, 'schedules' | 'timeZone' | 'at' | 'jitter'>;

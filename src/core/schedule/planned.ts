@@ -3,37 +3,39 @@ import { momentsOf } from './moments';
 import type { Moments, Rhythm } from './moments';
 import type { ServedMoment } from '../ports/vault';
 
-/** A backup is there only when it is finished: for so long, or a quarter of the interval, none is missed. */
+/**
+ * A backup is listed only once it has finished. It does not count as missed for this long, or a quarter of the interval
+ * if that is less.
+ */
 const MOST_GRACE = 3_600_000;
 
-/** When the finest schedule of a cluster runs. */
+/** The state of a cluster's schedule with the shortest interval. */
 export interface Due {
   /** The schedule's interval as written: kept in the manifest as `origin.schedule`. */
   schedule: string;
-  /** The last planned moment that has passed. */
+  /** The last scheduled time that has passed. */
   since: Date;
-  /** No scheduled backup was begun between `since` and now: one is to be made now. */
+  /** True if no scheduled backup was started between `since` and now. */
   due: boolean;
-  /** The next planned moment after now. */
+  /** The next scheduled time. */
   next: Date;
   /**
-   * The newest scheduled backup is older than its interval allows: the first planned moment that got none, told a
-   * quarter of the interval later, an hour at most.
+   * The first scheduled time that got no backup. It is set after a quarter of the interval, or an hour if that is less.
    */
   missedSince?: Date;
-  /** When that is told, or was, if no further one is made. */
+  /** When a backup counts, or counted, as missed if no other is made. */
   missedFrom?: Date;
 }
 
 /**
- * When a cluster's next scheduled backup is to be made; undefined where no schedule makes any.
+ * Returns when a cluster's next scheduled backup is due, or undefined if there is no schedule.
  *
- * Moments follow the calendar of the policy's time zone, so that they do not wander: the beginning of each interval, for
- * days and more at the time `at`, and later by a part of `jitter` that is the same for every agent and after every
- * restart. A time that the zone's clock leaps over counts as much later as it leaps, one that it shows twice the first
- * time. What was missed while a machine slept is made up for once.
+ * Scheduled times follow the calendar of the policy's time zone, so that they do not drift. Each is the start of an
+ * interval, at the time `at` for days and longer, plus a part of `jitter` that is the same for every agent and after a
+ * restart. A time that the clock skips is delayed by the jump, and a time that occurs twice counts the first time.
+ * Backups that were missed while the machine was suspended are made up with one backup.
  *
- * @param key tells clusters apart, for the jitter: vault and name
+ * @param key the cluster's vault and name, for the jitter
  */
 export function dueOf(
   rhythm: Rhythm,
@@ -55,7 +57,7 @@ export function dueOf(
   };
 }
 
-/** What is dated after now was made under a clock that was wrong: it stops nothing. */
+/** Backups with a future date were made with a wrong clock, and are ignored. */
 function newestScheduled(backups: readonly PolicyBackup[], now: number): number | undefined {
   let newest: number | undefined;
   for (const { scheduled, failed, created } of backups) {
@@ -77,16 +79,16 @@ function missedAfter(
 }
 
 /**
- * So far (ms) may a clock be set back and its dates still count. Beyond that it was ahead before, and what was made then
- * must not stand in for a backup of the real moment: rather one too many than none.
+ * How far the clock may be set back with its earlier dates still counting. Beyond that, the clock was ahead, and a
+ * backup made then must not count for the real time: one extra backup is better than none.
  */
 const SET_BACK = 3_600_000;
 
 /**
- * Whether a planned moment has had its backup, wherever that one is now. Only the last one to get any is known: a clock
- * that is set back by a day must not leave a day without backups.
+ * Whether a scheduled time already got its backup, even one that was deleted since. Only the last such time is known: a
+ * clock that is set back by a day must not cause a day without backups.
  *
- * @param last what was noted of it, maybe before a restart
+ * @param last the stored record, possibly from before a restart
  */
 export function hadItsBackup(last: ServedMoment | undefined, since: number, now: number): boolean {
   return last?.moment === since && last.at - now <= SET_BACK;
