@@ -17,7 +17,7 @@ import { fileURLToPath } from 'node:url';
 
 const root = dirname(fileURLToPath(import.meta.url));
 const production = process.argv.includes('--production');
-/** Leaves dist/ as it is: unit tests need none of it. */
+/** Skips dist/, which unit tests do not need. */
 const onlyTests = process.argv.includes('--only-tests');
 const watch = process.argv.includes('--watch');
 
@@ -37,8 +37,8 @@ async function filesIn(folder, ending) {
 }
 
 /**
- * What dockerode loads for logins by ssh and for building images. Nothing here uses either: ssh is the user's own
- * program, so that host keys are checked.
+ * Replaces the packages that dockerode loads for ssh logins and image builds with stubs. Neither is used: ssh runs the
+ * user's own program, so that host keys are checked.
  */
 const unused = {
   name: 'unused',
@@ -59,7 +59,7 @@ const unused = {
   },
 };
 
-/** The extension, the command line and the workers share chunks, so what loads late is loaded once. */
+/** The extension, the command line and the workers share chunks, so lazily loaded code is loaded once. */
 async function nodeBundle() {
   const workers = [
     ...(await filesIn('src/app/workers', '.worker.ts')),
@@ -80,9 +80,9 @@ async function nodeBundle() {
     platform: 'node',
     target: 'node20',
     external: ['vscode'],
-    // A copy of Node's own, for Node versions of long ago.
+    // readable-stream is only a copy of node:stream for old Node.js versions.
     alias: { 'readable-stream': 'node:stream' },
-    // Their ES modules: UMD builds hide what they require from the bundler.
+    // Prefer ES modules, because UMD builds hide their `require` calls from the bundler.
     mainFields: ['module', 'main'],
     chunkNames: 'chunks/[name]-[hash]',
     minify: production,
@@ -117,7 +117,7 @@ async function writeCommonJs(result) {
           ...(source.includes('__importMetaUrl') ? [importMeta.banner] : []),
         ].join('\n'),
       });
-      // Not its 400 members copied into a module of their own, once a chunk: that would be a third of the editor's start.
+      // Uses `vscode` directly. Copying its 400 members for each chunk would take a third of the activation time.
       const code = asCommonJs.replace(/\b\w+\((require\("vscode"\))\)/g, '$1');
       await mkdir(dirname(file.path), { recursive: true });
       await writeFile(file.path, start.has(posixPath(file.path)) ? asPart(file.path, code) : code);
@@ -135,7 +135,7 @@ async function writeCommonJs(result) {
         const chunk = path.replace('./chunks/', './');
         return start.has(posix.join('dist/chunks', chunk)) ? `__load("${chunk}")` : all;
       });
-      // In the same line, so that the debugger's map stays true.
+      // On the same line, so that the source map stays correct.
       return `const __load = require("./chunks/start.js");${known}`;
     }
     parts.push(`${name}: (module, exports, require) => {\n${code}\n}`);
@@ -145,7 +145,7 @@ async function writeCommonJs(result) {
 
 const posixPath = (path) => relative(root, path).replaceAll(sep, '/');
 
-/** What an entry loads at once: itself and the chunks that it and they import. */
+/** Returns an entry and all chunks that it imports statically. */
 function loadedWith(entry, outputs) {
   const found = new Set([entry]);
   for (const file of found) {
@@ -157,8 +157,8 @@ function loadedWith(entry, outputs) {
 }
 
 /**
- * The chunks that the extension starts with in one file: opening each costs the editor a millisecond. It looks at each
- * `require` as well, so what several of them want is asked for once.
+ * Combines the extension's startup chunks in one file, because opening each costs the editor a millisecond. The editor
+ * also intercepts each `require`, so shared modules are required only once.
  */
 function startOf(parts) {
   return `const parts = {\n${parts.join(',\n')}\n};
@@ -176,8 +176,9 @@ module.exports = load;
 }
 
 /**
- * `dist/late.js` loads every chunk that the command line may load later, for an agent that outlives this folder. Node
- * finds a module again without its file only by the same words from the same folder, so there is one list in each.
+ * Writes `dist/late.js`, which preloads all lazy chunks of the command line, for an agent that outlives this folder.
+ * Node.js finds a cached module without its file only by the same specifier from the same folder, so each folder has
+ * its own list.
  */
 async function writeLate(outputs) {
   const entry = 'dist/cli.js';
@@ -193,7 +194,7 @@ async function writeLate(outputs) {
   }
 }
 
-/** One browser bundle a screen: src/webview/<screen>/main.tsx becomes dist/webview/<screen>.js and .css. */
+/** Builds one browser bundle per screen: src/webview/<screen>/main.tsx becomes dist/webview/<screen>.js and .css. */
 async function webviewBundle() {
   const screens = await filesIn('src/webview', 'main.tsx');
   await runOrWatch({
@@ -212,22 +213,22 @@ async function webviewBundle() {
   });
 }
 
-/** When a file was last written; 0 where there is none. */
+/** Returns a file's modification time, or 0 if it is missing. */
 const written = (file) =>
   stat(join(root, file)).then(
     ({ mtimeMs }) => mtimeMs,
     () => 0,
   );
 
-/** When the newest of these files was written. */
+/** Returns the latest modification time of these files. */
 async function newest(files) {
   return Math.max(...(await Promise.all(files.map(written))));
 }
 
-/** What each output depends on besides its source. */
+/** The files that every output depends on, besides its source. */
 const BUILD = ['esbuild.mjs', 'package.json', 'package-lock.json'];
 
-/** Every source and test file transpiled alone: what mocha and the sandbox run. Only what has changed is written. */
+/** Transpiles each changed source and test file separately, for mocha and the sandbox. */
 async function testTree() {
   const sources = [...(await filesIn('src', '.ts')), ...(await filesIn('test', '.ts'))].filter(
     (f) => !f.endsWith('.d.ts'),
@@ -298,7 +299,7 @@ async function runOrWatch(options) {
   await (await context(options)).watch();
 }
 
-/** Written after dist/, unless that is for production. */
+/** A timestamp file that is written after dist/, except in production builds. */
 const MARK = 'out/bundled.txt';
 
 async function bundles() {
@@ -312,7 +313,7 @@ async function bundles() {
   if (production || watch) return;
   await mkdir(join(root, 'out'), { recursive: true });
   await writeFile(join(root, MARK), '');
-  // What is changed while it is built counts as newer.
+  // Uses the start time, so that files changed during the build count as newer.
   await utimes(join(root, MARK), began, began);
 }
 

@@ -86,7 +86,7 @@ export default tseslint.config(
   },
   { files: ['src/app/messages/**/*.ts'], rules: restrict([editor, network, outward, heavy]) },
   { files: ['src/text/**/*.ts'], rules: restrict([nothing]) },
-  // What waits for other programs; and what is loaded late, which names its exports here and is itself loaded by import().
+  // Exceptions: the file that wraps file calls with retries, and the lazily loaded files that re-export heavy packages.
   {
     files: [
       'src/vault/patient.ts',
@@ -146,7 +146,7 @@ export default tseslint.config(
     files: ['test/**/*.ts'],
     rules: {
       '@typescript-eslint/no-unused-expressions': 'off',
-      // They cost a fifth of the run, and guard against values that only a shipped program could hand on.
+      // These rules take a fifth of the run, and only matter for shipped code.
       '@typescript-eslint/no-unsafe-class-instance-assignment': 'off',
       '@typescript-eslint/no-unsafe-enum-assignment': 'off',
     },

@@ -1,4 +1,4 @@
-// The rules that need no types: what `npm test` has time for. `npm run lint` has all of them.
+// The rules that need no type information, which are fast enough for `npm test`. `npm run lint` runs all rules.
 import tseslint from 'typescript-eslint';
 import all from './eslint.config.mjs';
 

@@ -1,5 +1,5 @@
-// `node test/run.mjs` runs the quick steps, `… rest` all others, `… all` both, `… NAME` those named: side by side, the
-// build first.
+// `node test/run.mjs` runs the quick steps, `… rest` the others, `… all` both, and `… NAME` the named ones. Steps run
+// in parallel after the build.
 import { spawn } from 'node:child_process';
 import { mkdir, open, readFile, rm } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
@@ -11,10 +11,10 @@ import { all, quick, rest } from './steps.mjs';
 
 const STEP_MINUTES = 30;
 const SLOWEST = 10;
-/** Files that are run again after a failure; more failures than this are no accident. */
+/** The maximum number of failed files that are retried. More failures than this are not flakiness. */
 const AGAIN = 8;
 const strict = ['1', 'true'].includes(process.env.CI ?? '');
-/** Where each step leaves what it printed. */
+/** The folder for each step's output. */
 const folder = join(root, 'test-output', 'steps');
 
 const running = new Set();
@@ -22,22 +22,22 @@ let stopping = false;
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
   process.on(signal, () => {
     stopping = true;
-    // The programs that run end what they started; this one waits for them.
+    // The children stop their own processes, and this process waits for them.
     setTimeout(() => process.exit(1), 15_000).unref();
     for (const child of running) end(child, 'SIGTERM');
   });
 }
 
-/** Ends a program with those that it runs in its place, as npm does. */
+/** Signals a program's whole process group, which includes the programs that npm starts. */
 function end({ pid }, signal) {
   try {
     process.kill(process.platform === 'win32' ? pid : -pid, signal);
   } catch {
-    // It is gone already.
+    // The process has already exited.
   }
 }
 
-/** Runs one program of a step. @returns its exit code, or in words why there is none */
+/** Runs one program of a step. Returns its exit code, or a text that says why there is none. */
 async function runProgram({ program, args, env }, { out, counts }) {
   const child = spawn(program, args, {
     cwd: root,
@@ -78,7 +78,7 @@ async function runStep(step) {
   const result = { passed: 0, failed: 0, skipped: 0 };
   Object.assign(result, { failures: [], failedFiles: [], missing: [], slow: [] });
   if (step.tests) Object.assign(result, await readFile(counts, 'utf8').then(JSON.parse, () => {}));
-  // Mocha ends with the number of tests that failed, those for want of a part among them.
+  // Mocha's exit code is the number of failed tests, including those that lack a program.
   const expected = step.tests ? result.failed + result.missing.length : 0;
   let problem = how === expected || (how !== 0 && expected > 0) ? undefined : `ended with ${how}`;
   if (result.failed > 0) problem ??= `${result.failed} failed`;
@@ -90,10 +90,10 @@ async function runStep(step) {
   return { step, file, seconds, problem, ...result };
 }
 
-/** Runs steps side by side, each after those that it needs. @returns their results, in the order of the steps */
+/** Runs steps in parallel, each after its dependencies. Returns the results in the order of the steps. */
 async function runAll(steps) {
   const { default: pLimit } = await import('p-limit');
-  // Much of it waits: for engines, for the editor, for what is fetched.
+  // One more than the cores, because steps often wait for engines, the editor or downloads.
   const limit = pLimit(availableParallelism() + 1);
   const ends = new Map();
   for (const step of steps) {
@@ -114,8 +114,8 @@ async function runAll(steps) {
 }
 
 /**
- * Runs each file with a failure once more, now that nothing else runs: many tests wait for real servers, and a busy
- * machine can make one late. A file that passes then is named at the end, with its first failure.
+ * Runs each failed file again on its own, because tests with real servers can time out on a busy machine. A file that
+ * then passes is listed at the end with its first failure.
  */
 async function runAgain(result) {
   const { step, failedFiles = [], failed } = result;

@@ -9,7 +9,7 @@ const node = (...args) => ({ program: process.execPath, args });
 
 /**
  * @param what files or folders of tests
- * @param without files of theirs that run elsewhere
+ * @param without files to exclude, because another step runs them
  */
 function mocha(what, { without = [], seconds = 180, env } = {}) {
   const built = (path) => `out/test/${path}`;
@@ -25,7 +25,7 @@ function mocha(what, { without = [], seconds = 180, env } = {}) {
   return { ...run(spec), again: run };
 }
 
-/** The same with Node.js for Windows, under Wine. */
+/** Runs a command with Node.js for Windows, under Wine. */
 function onWindows({ args, env, again }) {
   const run = (more) => ({ ...node(join('out', 'test', 'support', 'onWindows.js'), ...more), env });
   return { ...run(args), again: (files) => run(again(files).args) };
@@ -40,18 +40,18 @@ function inHost([file] = []) {
   };
 }
 
-/** Tests of a vault that need nothing but files and processes. */
+/** Vault tests that need only files and processes. */
 const ofFilesAlone = ['crash', 'fullDisk', 'processes', 'together'].map(
   (name) => `integration/vault/${name}`,
 );
 
-/** Unit tests of what has to do with files, paths, processes and clocks. The rest does the same on every system. */
+/** Unit tests that depend on files, paths, processes or clocks. The others behave the same on every system. */
 const ofTheSystem = [
   ...['agent', 'cli', 'app', 'vault', 'vscode'],
   ...['core/agent', 'core/config', 'core/configMistakes', 'core/paths'],
 ].map((name) => `unit/${name}`);
 
-/** Slow under Wine, and about nothing that others don't show there: many small files, threads. */
+/** Tests with many small files or threads. They are slow under Wine, and show nothing there that others don't. */
 const slowUnderWine = [
   ...['vault/manyBackups', 'core/agent/walks', 'app/workers/threadedFormat'],
   'sheets/prune',
@@ -61,7 +61,7 @@ const slowUnderWine = [
 const firstOnes = ['integration/consul/roundTrip', 'integration/swarm/roundTrip'];
 const firstJourneys = ['e2e/consulJourney'];
 
-/** Tests that mostly wait, for minutes: the agent for its next run, engines for a leader that is gone. */
+/** Tests that mostly wait, for minutes: for the agent's next run, or for engines to notice a lost leader. */
 const waiting = [
   ...['agent/deadMachine', 'agent/keptFromWork', 'agent/realAgent', 'agent/silentVault'],
   ...['agent/threadPool', 'agent/twoAgents', 'consul/comesBack'],
@@ -69,8 +69,8 @@ const waiting = [
 ].map((name) => `integration/${name}`);
 
 /**
- * Swarm tests about what an engine's version can change: fields, networks, files of volumes. All swarm tests run on the
- * newest engine, which starts fewer programs of its own; these run on the one of this machine's Debian, too.
+ * Swarm tests that depend on the engine's version: fields, networks, files of volumes. All swarm tests run on the
+ * newest engine, which starts fewer helper programs. These also run on the installed one.
  */
 const ofEveryEngine = [
   ...['compose', 'everyField', 'kept', 'networks', 'predefined', 'restoreFiles', 'volumeIdentity'],
@@ -87,8 +87,9 @@ const build = {
 };
 
 /**
- * A step: programs that run one after the other. `tests`: they count theirs. `after`: steps that must have ended well.
- * Steps begin in this order, as many at once as the machine has room for; `waits`: it hardly works, and takes none.
+ * A step is a list of programs that run in sequence. `tests`: the programs write test counts. `after`: steps that must
+ * succeed first. `waits`: the step is mostly idle, and does not count against the limit of parallel steps. Steps start
+ * in this order.
  */
 export const quick = [
   build,
@@ -118,7 +119,7 @@ export const quick = [
   },
 ];
 
-/** Those that take the longest begin first, so that none is left running alone. */
+/** The longest steps start first, so that none ends up running alone. */
 const longest = [
   ...['patience', 'ucp', 'swarm', 'cli', 'agent', 'e2e'],
   ...['windowsUnit', 'host', 'dcos', 'older'],
@@ -174,7 +175,7 @@ export const rest = [
   ].sort((a, b) => rank(a) - rank(b)),
 ];
 
-/** Both: what is in each of them once, and no rules without types, as `typedLint` has them. */
+/** All steps once, without the untyped lint, which `typedLint` includes. */
 export const all = [
   ...quick.filter(({ name }) => name !== 'lint'),
   ...rest.filter(({ name }) => name !== 'build'),

@@ -1,4 +1,4 @@
-// What `npm start` runs, from a fresh clone on.
+// The entry point of `npm start`. It also works in a fresh clone.
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { installEarly } from './editor.mjs';

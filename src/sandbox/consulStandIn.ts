@@ -11,7 +11,7 @@ export interface ConsulStandIn {
 interface Call {
   state: State;
   url: URL;
-  /** What follows the route's path. */
+  /** The part of the URL path after the route's prefix. */
   rest: string;
   body: Buffer;
 }
@@ -25,8 +25,8 @@ const json = (value: unknown): Answer => ({ status: 200, body: JSON.stringify(va
 const nothing: Answer = { status: 404, body: '' };
 
 /**
- * A small server that answers as a Consul of one server would, for machines on which none can be
- * had. It is for trying the editor's screens on; no test takes it for Consul.
+ * Starts a mock of a single Consul server, for trying out the editor where Consul can't be installed. No test uses it
+ * in place of Consul.
  */
 export async function startConsulStandIn(): Promise<ConsulStandIn> {
   const state: State = { index: 10, keys: new Map(), services: new Map(), sessions: new Map() };
@@ -148,7 +148,7 @@ const routes: Record<string, (call: Call) => Answer | Promise<Answer>> = {
   'GET /v1/snapshot': async ({ state }) => ({ status: 200, body: await makeSnapshot(state) }),
   'PUT /v1/snapshot': async ({ state, body }) => {
     const restored = await readSnapshot(body);
-    // An index never goes back: watchers would miss what follows.
+    // The index must never decrease, or watchers would miss later changes.
     const index = Math.max(state.index, restored.index) + 1;
     Object.assign(state, restored, { index });
     return { status: 200, body: '' };

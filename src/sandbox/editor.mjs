@@ -1,4 +1,4 @@
-// Plain JavaScript without dependencies: `npm start` begins with it while the npm packages are still being installed.
+// Plain JavaScript without dependencies, because `npm start` runs it while the npm packages are still being installed.
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
@@ -12,7 +12,7 @@ const parts = JSON.parse(readFileSync(join(dirname(here), 'editor.json'), 'utf8'
 const ownNodeFits = Number(process.versions.node.split('.')[0]) === parts.node;
 const nodeName = `node-${process.platform}-${process.arch}`;
 
-/** What npm adds for a script: a nested npm would take it as its own. */
+/** The variables that npm sets for a script. A nested npm would mistake them for its own settings. */
 const inherited =
   /^(npm_(package|lifecycle)_|npm_config_(local_prefix|prefix|global_prefix)$|INIT_CWD$)/;
 
@@ -27,13 +27,13 @@ async function npmIn(cwd, env, ...args) {
   if (code !== 0) throw new Error(`npm ${args.join(' ')} ended with ${code}:\n${said}`);
 }
 
-/** Installs the VS Code server, and the Node it runs on where this one does not fit, into an empty folder. */
+/** Installs the VS Code server into an empty folder, with its own Node.js if this one has another major version. */
 async function installInto(folder) {
   const plain = Object.entries(process.env).filter(([name]) => !inherited.test(name));
   const env = { ...Object.fromEntries(plain), npm_config_jobs: 'max' };
   await writeFile(join(folder, 'package.json'), JSON.stringify({ private: true }));
   const node = ownNodeFits ? [] : [`${nodeName}@${parts.node}`];
-  // Its own script would fail on parts that are not needed.
+  // The install script of code-server would fail on parts that are not needed.
   await npmIn(
     folder,
     env,
@@ -52,7 +52,7 @@ async function installInto(folder) {
   };
   const editor = join(folder, 'node_modules', 'code-server', 'lib', 'vscode');
   await npmIn(editor, inner, 'install', '--omit=dev', '--ignore-scripts');
-  // The rest of its native modules come ready or are not used.
+  // The other native modules are prebuilt or unused.
   await npmIn(editor, inner, 'rebuild', ...parts.compiled);
   for (const name of parts.compiled) {
     if (existsSync(join(editor, 'node_modules', name, 'build', 'Release'))) continue;
@@ -65,8 +65,8 @@ function isOnPath(program) {
 }
 
 /**
- * Begins to install the server where one will be needed and all is there for it. Never rejects: what is missing then is
- * installed, or named, when the editor is started.
+ * Starts installing the server if it will be needed and the compilers are present. Never rejects: anything missing is
+ * installed, or reported, when the editor starts.
  */
 export async function installEarly() {
   const cache = resolve(process.env.CLUSTER_BACKUP_CACHE ?? join(root, '.cache'));
@@ -83,7 +83,7 @@ export async function installEarly() {
     try {
       process.kill(-child.pid, 'SIGKILL');
     } catch {
-      // It has ended.
+      // The process has already exited.
     }
     rmSync(draft, { recursive: true, force: true });
   };

@@ -1,7 +1,9 @@
 import { ensureChromium } from './parts/chromium';
 import { ensureCodeServer } from './parts/codeServer';
 
-/** Fetches what takes the longest, while other things go on. What can't be had is said here, and by whoever needs it. */
+/**
+ * Downloads the slowest programs in advance. A failure is printed here, and again by the test that needs the program.
+ */
 async function main(): Promise<void> {
   for (const fetched of await Promise.allSettled([
     ensureCodeServer(console.log),

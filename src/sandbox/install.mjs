@@ -9,8 +9,8 @@ import { fileURLToPath } from 'node:url';
 export const root = resolve(dirname(fileURLToPath(import.meta.url)), '..', '..');
 
 /**
- * A call of npm as a program and its arguments. On Windows npm is a batch file, which only a shell runs, and a shell takes
- * paths apart at their blanks: there its script is run by Node itself.
+ * Returns the program and arguments that run npm. On Windows npm is a batch file that needs a shell, which splits paths
+ * at spaces, so Node.js runs npm's script directly.
  */
 export function npm(...args) {
   const given = process.env.npm_execpath ?? '';
@@ -20,7 +20,7 @@ export function npm(...args) {
   return { program: process.execPath, args: [beside, ...args] };
 }
 
-/** Runs a program with this terminal; a failure throws. */
+/** Runs a program in this terminal, and throws if it fails. */
 export async function runHere(program, args, env = process.env) {
   const child = spawn(program, args, { cwd: root, env, stdio: 'inherit' });
   const code = await new Promise((done, failed) => {
@@ -35,7 +35,7 @@ async function packagesIn(lockFile) {
   return text === undefined ? undefined : JSON.parse(text).packages;
 }
 
-/** Whether node_modules holds what the lock file says; file times say nothing after a checkout. */
+/** Whether node_modules matches the lock file. File times are meaningless after a checkout. */
 async function isInstalled() {
   const wanted = await packagesIn('package-lock.json');
   const present = await packagesIn('node_modules/.package-lock.json');
@@ -46,18 +46,18 @@ async function isInstalled() {
   });
 }
 
-/** Installs the npm packages of the lock file where they are missing or others. */
+/** Installs the npm packages if they are missing or differ from the lock file. */
 export async function ensureInstalled() {
   if (await isInstalled()) return;
   console.log('Installing the npm packages of package-lock.json');
-  // `npm install --global` of a git address hands its own option on.
+  // `npm install --global` of a git URL passes its `--global` on to nested calls.
   const env = { ...process.env, npm_config_global: 'false' };
   const options = ['--no-audit', '--no-fund', '--ignore-scripts', '--include=dev'];
   const { program, args } = npm('ci', ...options);
   await runHere(program, args, env);
 }
 
-/** Builds what has changed of dist/ and out/. */
+/** Rebuilds the outdated parts of dist/ and out/. */
 export async function build(...options) {
   await runHere(process.execPath, ['esbuild.mjs', ...options]);
 }

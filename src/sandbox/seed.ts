@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 
-/** Sends one request to the Consul to fill; anything but 200 is an error. */
+/** Sends a PUT request to Consul, and throws unless the status is 200. */
 export type Put = (path: string, body: string | Buffer) => Promise<void>;
 
 const services = [
@@ -14,7 +14,7 @@ const sessions = [
   { Name: 'leader-election', Behavior: 'delete', LockDelay: '15s' },
 ];
 
-/** The keys of the cluster to try things on: nested prefixes, plain and odd values. */
+/** Returns the keys of the sample cluster: nested prefixes, with ordinary and unusual values. */
 export function sampleKeys(): Map<string, string | Buffer> {
   const keys = new Map<string, string | Buffer>();
   for (const stage of ['production', 'staging']) {

@@ -2,25 +2,25 @@ import { startDcosStandIn } from '../../test/standins/dcos/server';
 import { SHOP } from '../../test/standins/upsun/sample';
 import { startUpsunStandIn } from '../../test/standins/upsun/standIn';
 
-/** A stand-in of a platform that cannot be had here, as a cluster to try things on. */
+/** A sample cluster backed by a mock, for a platform that can't run locally. */
 export interface StandInCluster {
-  /** Says what it is, in the tree too. */
+  /** The name in the tree, which shows that this is a mock. */
   name: string;
   /** Its entry in the configuration. */
   entry: { system: string; address?: string } & Record<string, unknown>;
-  /** Where it is, for people. */
+  /** The address to display. */
   address: string;
-  /** What the entry's references name: nothing has to be typed. */
+  /** The variables that the entry refers to, so that nothing has to be typed. */
   env: Record<string, string>;
-  /** What was asked or answered otherwise than the platform's description says, where it is held against one. */
+  /** Requests and responses that violate the platform's API description, if the mock validates them. */
   violations?: readonly string[];
   stop: () => Promise<void>;
 }
 
-/** Milliseconds between two of the five steps of what Upsun's stand-in does: one sees it go on. */
+/** The time between the five steps of an Upsun activity, long enough to watch the progress. */
 const STEP = 1500;
 
-/** DC/OS with backups of different states; what it does takes some seconds. */
+/** Starts a DC/OS mock with backups in different states. Its operations take a few seconds. */
 export async function dcosStandIn(): Promise<StandInCluster> {
   const dcos = await startDcosStandIn({ tryOut: true });
   const { user, password } = dcos.admin;
@@ -39,13 +39,13 @@ export async function dcosStandIn(): Promise<StandInCluster> {
 }
 
 /**
- * Upsun with a project of two environments of each type, and backups of each kind.
+ * Starts an Upsun mock with two environments of each type, and backups of each kind.
  *
- * @param step milliseconds between two of the five steps of what it does
+ * @param step milliseconds between the five steps of an activity
  */
 export async function upsunStandIn(step = STEP): Promise<StandInCluster> {
   const upsun = await startUpsunStandIn({ step });
-  // A limit of two: `main` has as many backups made by hand, and the next one takes the place of the older.
+  // `main` already has two manual backups, so the next one replaces the older.
   upsun.project(SHOP).settings.data_retention = {
     production: {
       max_backups: 20,

@@ -19,25 +19,25 @@ interface TryOutCluster {
   name: string;
   /** Its entry in the configuration. */
   entry: { system: string; address?: string; host?: string } & Record<string, unknown>;
-  /** Where it is, for people. */
+  /** The address to display. */
   address: string;
-  /** What the entry's references to the environment name. */
+  /** The variables that the entry refers to. */
   env?: Record<string, string>;
   stop: () => Promise<void>;
 }
 
-/** With the seconds since the start: what is slow can be seen to be. */
+/** Prints a line with the seconds since the start, to show which steps are slow. */
 const log = (text: string) =>
   console.log(`${String(Math.round(performance.now() / 1000)).padStart(4)} s  ${text}`);
 
-/** The configuration file of the folder that opens. */
+/** Returns the configuration file for the sample folder. */
 function configuration(clusters: readonly TryOutCluster[]): string {
   const entries = Object.fromEntries(clusters.map(({ name, entry }) => [name, entry]));
   const text = JSON.stringify({ vault: './backups', clusters: entries }, null, 2);
   return text.replace('{', '{\n  // Made for this try-out; it goes away with it.');
 }
 
-/** The first that can be had: Consul itself, Consul in a container, a stand-in. */
+/** Starts the first available of: the Consul program, Consul in a container, a mock. */
 async function firstConsul(): Promise<{
   name: string;
   address: string;
@@ -66,12 +66,12 @@ async function consulCluster(): Promise<TryOutCluster> {
     if (reply.status !== 200)
       throw new Error(`PUT ${path}: ${reply.status} ${reply.body.toString()}`);
   });
-  // *Add Cluster…* looks there, and nowhere else on this machine.
+  // *Add Cluster…* then probes only this address.
   const env = { CONSUL_HTTP_ADDR: address };
   return { name, entry: { system: 'consul', address }, address, env, stop };
 }
 
-/** A swarm besides, where one can be had without installing anything. */
+/** Starts a sample swarm, if that needs no installation. */
 async function swarmCluster(): Promise<TryOutCluster | undefined> {
   try {
     const { host, stop } = await startTryOutSwarm(log);
@@ -82,7 +82,7 @@ async function swarmCluster(): Promise<TryOutCluster | undefined> {
   }
 }
 
-/** A running editor: a way to stop it, and a promise for when the person closes it. */
+/** A running editor. `closed` resolves when the user closes it. */
 interface Editor {
   stop: () => Promise<void>;
   closed: Promise<void>;
@@ -90,7 +90,7 @@ interface Editor {
 
 type Variables = Readonly<Record<string, string>>;
 
-/** Shows the view and the first steps when the window opens: an extension of its own, as only one can. */
+/** Writes a small extension that opens the view and the walkthrough at startup, which only an extension can do. */
 async function writeGuide(folder: string): Promise<void> {
   await mkdir(folder);
   const manifest = {
@@ -111,7 +111,7 @@ exports.activate = async () => {
   );
 }
 
-/** A backup to look into, made as on the command line. */
+/** Creates a sample backup with the command line. */
 async function firstBackup(folder: string, cluster: string, env: Variables): Promise<void> {
   const cli = join(repositoryRoot, 'dist', 'cli.js');
   const all = {
@@ -168,13 +168,13 @@ async function openInBrowser(
   extension: readonly string[],
 ): Promise<Editor> {
   const dataDir = join(work, 'server');
-  // Those of the user lie in the browser.
+  // Machine settings, because user settings are stored in the browser.
   await writeSettings(join(dataDir, 'data', 'Machine'));
   log('Starting VS Code');
   const served = await serveVSCode({
     dataDir,
     disableTrust: true,
-    // Other users of this machine stay out.
+    // Keeps other users of this machine out.
     connectionToken: randomBytes(16).toString('hex'),
     extension,
     env: { ...env },
@@ -189,7 +189,7 @@ async function writeSettings(folder: string): Promise<void> {
   await writeFile(join(folder, 'settings.json'), JSON.stringify(bareSettings, null, 2));
 }
 
-// Without a terminal there are no keys; a signal ends it then.
+// Without a terminal no key can be pressed, so only a signal stops the sandbox.
 function keyPress(): { pressed: Promise<void>; end: () => void } {
   const input = process.stdin;
   if (!input.isTTY) {
@@ -206,7 +206,7 @@ function keyPress(): { pressed: Promise<void>; end: () => void } {
   };
 }
 
-// npm killed outright sends no signal, but leaves this process, or the shell between, to another parent.
+// Resolves when npm is killed. SIGKILL is not passed on, but this process or its shell gets a new parent.
 function npmGone(): Promise<void> {
   const parents = (): string => `${process.ppid} ${grandparent(process.ppid)}`;
   const before = parents();
@@ -240,7 +240,7 @@ async function main(installed: Promise<unknown>): Promise<void> {
   const stopped = Promise.race([keys.pressed, npmGone()]).then(() => 'stop' as const);
   try {
     const up = bringUp(stops, installed);
-    // A key pressed while things still come up ends them too.
+    // A key press also stops the sandbox while it is starting.
     const editor = await Promise.race([up, stopped]);
     if (editor === 'stop') {
       log('Stopping …');
@@ -265,7 +265,7 @@ async function bringUp(
   const code = findOnPath('code');
   const guide = join(work.path, 'guide');
   await writeGuide(guide);
-  // Only packaged extensions are taken by a server that a person looks at.
+  // In a normal session the server loads only packaged extensions.
   const packing =
     code === undefined
       ? Promise.all([
@@ -285,7 +285,7 @@ async function bringUp(
       return cluster;
     },
   );
-  // One that fails must not leave another behind that is still coming up.
+  // Wait for all, so that a failure does not leave another cluster starting.
   await Promise.allSettled(started);
   const clusters = (await Promise.all(started)).filter((one) => one !== undefined);
   const folder = join(work.path, 'cluster-backup-try-out');
@@ -293,7 +293,7 @@ async function bringUp(
   await writeFile(join(folder, 'cluster-backup.jsonc'), configuration(clusters));
   const env = Object.assign({}, ...clusters.map((cluster) => cluster.env)) as Variables;
   const extensions = await packing;
-  // Packaging has built the command line anew.
+  // Only now, because packaging rebuilds the command line.
   const [first] = clusters;
   if (first !== undefined) await firstBackup(folder, first.name, env);
   if (code === undefined) log('Waiting for VS Code to be installed');
@@ -306,7 +306,7 @@ async function bringUp(
   return editor;
 }
 
-/** @param installed the editor's server, where it is being installed already */
+/** @param installed settles when the early installation of the VS Code server has finished */
 export function tryOut(installed: Promise<unknown>): void {
   main(installed).then(
     () => process.exit(0),

@@ -40,8 +40,9 @@ secrets:
 `;
 
 /**
- * A Docker engine of our own as a swarm of one, with a small stack on it. Nothing is installed for it: where there is
- * no dockerd, or no right to run one, it throws `MissingPart`.
+ * Starts a private single-node swarm with a small stack.
+ *
+ * @throws MissingPart if dockerd is not installed, or the user may not run it
  */
 export async function startTryOutSwarm(
   log: Log,
@@ -69,7 +70,7 @@ export async function startTryOutSwarm(
   return { host: engine.host, stop: engine.stop };
 }
 
-/** A volume that no service of the stack made, with files of several owners and modes. */
+/** Creates a volume outside the stack, with files of several owners and modes. */
 async function fillVolume(engine: RunningEngine): Promise<void> {
   const script = [
     'mkdir -p /v/invoices/2026 /v/logs',

@@ -35,7 +35,7 @@ async function curlAndGpg(address: string, folder: string): Promise<void> {
   await rm(home, { recursive: true });
 }
 
-/** The same bytes through our whole road: hash, check, encrypt, vault, manifest. */
+/** Runs the complete backup pipeline: hash, verify, encrypt, vault, manifest. */
 async function ours(address: string, folder: string): Promise<void> {
   const place = {
     folder,
@@ -45,7 +45,7 @@ async function ours(address: string, folder: string): Promise<void> {
   };
   const fields = { encryption: { passphrase: { secret: 'x' } } };
   const cluster = await clusterAt(place, address, fields, { 'encryption.passphrase': PASSPHRASE });
-  // What is shipped, in a thread of its own, as the editor runs it.
+  // Uses the shipped worker, as the editor does.
   const operations = new OperationsClient(
     join(__dirname, '../../../dist/workers'),
     { activities: place.activities, state: `${place.folder}/state`, by: 'bench', env: {} },
@@ -55,7 +55,7 @@ async function ours(address: string, folder: string): Promise<void> {
   await rm(place.vault, { recursive: true });
 }
 
-/** Against a real Consul that holds 200,000 keys: the same endpoint, side by side. */
+/** Compares a backup with curl and gpg, on the same real Consul with 200,000 keys. */
 export async function bench(): Promise<BenchRow[]> {
   const file = await benchSnapshot(await benchFolder(), KEYS, true);
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-bench-'));

@@ -14,10 +14,10 @@ import type { BenchRow, Measured } from './measure';
 
 const READ_BYTES = 256 * 1024;
 const MAX_MEMORY_MB = 300;
-/** What an inspection takes where the promises in seconds were made: they are kept as shares of it. */
+/** The time of an inspection on the machine where the time limits were set. The limits are checked as ratios to it. */
 const INSPECT_MS = 800;
 
-/** Opening the contents of a snapshot, and what is asked of them then, against inspecting it. */
+/** Compares opening and querying a snapshot's contents with inspecting it. */
 export async function bench(): Promise<BenchRow[]> {
   const path = await benchSnapshot(await benchFolder(), KEYS);
   const best = async (name: string): Promise<{ floor: Measured; ours: Measured }> =>
@@ -65,7 +65,7 @@ async function inspectFile(path: string): Promise<void> {
   await inspect(createReadStream(path, { highWaterMark: READ_BYTES }), { depth: 2, filter: '' });
 }
 
-/** Opens a snapshot and asks something. @returns how long the answer alone took */
+/** Opens a snapshot and runs a query. Returns the milliseconds of the query alone. */
 async function ask(
   path: string,
   question: (contents: Contents) => unknown = () => undefined,

@@ -12,7 +12,7 @@ import type { BenchRow } from './measure';
 const MEGABYTES = 1024;
 const TURNS = 3;
 
-/** A file of 1 GB into a bucket of an S3 server, against `rclone copyto` of the same file. */
+/** Compares uploading 1 GB to an S3 server with `rclone copyto`. */
 export async function bench(): Promise<BenchRow[]> {
   const folder = mkdtempSync(join(tmpdir(), 'cluster-backup-bench-'));
   await ensureDebianPackage('rclone', 'rclone', () => undefined);

@@ -20,7 +20,7 @@ const MAX_MEMORY_MB = 200;
 const passphrase = 'bench';
 const run = promisify(execFile);
 
-/** Encrypting into a vault, and decrypting, against gpg doing the same without compression. */
+/** Compares encrypting into a vault, and decrypting, with gpg without compression. */
 export async function bench(): Promise<BenchRow[]> {
   const gpg = await ensureGpg();
   const plain = await randomFile();
@@ -96,7 +96,7 @@ async function encryptToFile(plain: string, target: string): Promise<void> {
   await pipeline(stream, createWriteStream(target));
 }
 
-/** As a backup does it, checksum and sync included. */
+/** Encrypts as a backup does, including the checksum and the sync. */
 async function encrypt(plain: string, folder: string): Promise<void> {
   const vault = openFolderVault({ folder, clock: { now: () => new Date() } });
   const [id, created] = [ulid(), new Date()];

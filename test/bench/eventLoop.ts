@@ -10,12 +10,12 @@ import type { BenchRow } from './measure';
 const MOST_MS = 50;
 const STARTS = 4;
 
-/** From inside the extension host of the real VS Code: how long its event loop stands still at worst. */
+/** Measures the longest event loop stall in the extension host of the real VS Code. */
 export async function bench(): Promise<BenchRow[]> {
   const file = await benchSnapshot(await benchFolder(), KEYS_OF_LARGE);
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-bench-'));
   const out = join(folder, 'figures.json');
-  /** @param only the tests whose names match; all when left out */
+  /** @param only a pattern for test names. Default: all tests */
   const run = async (only?: string): Promise<Record<string, number>> => {
     const child = spawn(process.execPath, [join(__dirname, '../host/launch.js'), 'bench'], {
       stdio: ['ignore', 'inherit', 'inherit'],
@@ -30,7 +30,7 @@ export async function bench(): Promise<BenchRow[]> {
   };
   try {
     const figures = await run();
-    // An editor starts it once.
+    // An editor activates the extension only once, so each sample needs a new start.
     for (let start = 1; start < STARTS; start += 1) {
       const { activation = Infinity } = await run('starts');
       figures.activation = Math.min(figures.activation ?? Infinity, activation);

@@ -10,8 +10,8 @@ const READ_BYTES = 256 * 1024;
 const MAX_MEMORY_MB = 200;
 
 /**
- * Inspecting a snapshot (all record types, keys by prefix) against no more than
- * unpacking and hashing it. With `--large` also a 1 GB file.
+ * Compares inspecting a snapshot (all record types, keys by prefix) with only decompressing and hashing it. `--large`
+ * adds a 1 GB file.
  */
 export async function bench(): Promise<BenchRow[]> {
   const sizes = process.argv.includes('--large') ? [KEYS, KEYS_OF_LARGE] : [KEYS];
@@ -49,7 +49,7 @@ async function benchOf(keys: number): Promise<BenchRow[]> {
   ];
 }
 
-/** The fastest plain way there is: large reads, large pieces. */
+/** The fastest simple implementation, with large reads and large chunks. */
 async function floor(path: string): Promise<void> {
   const hash = createHash('sha256');
   const unpacked = createReadStream(path, { highWaterMark: READ_BYTES }).pipe(

@@ -5,8 +5,8 @@ import type { Bench, BenchRow } from './measure';
 const NO_BENCH = ['main.js', 'measure.js'];
 
 /**
- * Runs every bench beside this file, or those named on the command line, and prints ours against the
- * floor of the same run. Ends with 1 when a promised ratio is broken.
+ * Runs all benchmarks in this folder, or those named on the command line, and prints each result next to its baseline.
+ * Exits with 1 if a ratio is out of bounds.
  */
 async function main(): Promise<void> {
   const named = process.argv.slice(2).filter((argument) => !argument.startsWith('--'));

@@ -4,15 +4,15 @@ import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
-/** One line of the table: ours against a floor measured in the same run. */
+/** One row of the table: our result, and a baseline (`floor`) measured in the same run. */
 export interface BenchRow {
   what: string;
-  /** What the floor is, in a few words. */
+  /** A short description of the baseline. */
   floor: string;
   floorValue: number;
   ours: number;
   unit: 'us' | 'ms' | 'MB' | 'MB/s';
-  /** Bounds of ours divided by the floor, where one is promised. */
+  /** The bounds for our result divided by the baseline, if there are any. */
   atMost?: number;
   atLeast?: number;
 }
@@ -31,8 +31,8 @@ export interface Measured {
 }
 
 /**
- * What the process's main thread has had of a processor, in milliseconds: Linux tells it in nanoseconds. What else the
- * machine does at that moment does not count.
+ * Returns the CPU time of the main thread in milliseconds, which other load on the machine does not affect. Linux
+ * reports it in nanoseconds.
  */
 export function ofMainThread(): number {
   return Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[0]) / 1e6;
@@ -41,8 +41,8 @@ export function ofMainThread(): number {
 const ARGUMENT = '--measure';
 
 /**
- * Runs `work` of that name in a process of its own, so that neither compiled code nor memory of
- * another run counts. The file has to call `answerMeasure` with the same names.
+ * Runs the named task in a new process, so that compiled code and memory of other runs do not count. `file` must call
+ * `runMeasuredTask` with that name.
  */
 export function measure(file: string, name: string, ...args: string[]): Promise<Measured> {
   return new Promise((resolve, reject) => {
@@ -60,8 +60,8 @@ export function measure(file: string, name: string, ...args: string[]): Promise<
 }
 
 /**
- * In a measured process, does the work it was started for; elsewhere nothing. A work of which only a part counts gives
- * the milliseconds of that.
+ * Runs the requested task if `measure` started this process. A task may return the milliseconds of the part that
+ * counts.
  */
 export async function answerMeasure(
   works: Readonly<Record<string, (...args: string[]) => Promise<unknown>>>,
@@ -71,15 +71,15 @@ export async function answerMeasure(
   const started = performance.now();
   const part = await works[name]?.(...args);
   const ms = typeof part === 'number' ? part : performance.now() - started;
-  // Kilobytes, peak.
+  // maxRSS is in kilobytes.
   const rss = process.resourceUsage().maxRSS / 1024;
   console.log(JSON.stringify({ ms, rss } satisfies Measured));
 }
 
 /**
- * Runs a command to its end: how long it took, and the most memory it had itself, whatever it started.
+ * Runs a command, and returns its duration and peak memory without child processes.
  *
- * @param env all of its environment but `PATH`
+ * @param env its whole environment, except `PATH`
  */
 export async function measureCommand(
   program: string,
@@ -110,8 +110,7 @@ export async function measureCommand(
 }
 
 /**
- * Takes turns between two measurements and gives the best of each: on a shared machine the best is
- * what repeats.
+ * Alternates two measurements and returns the best of each, because on a shared machine only the best is repeatable.
  */
 export async function sideBySide<T extends Measured>(
   floor: () => Promise<T>,

@@ -10,11 +10,11 @@ import type { BenchRow } from './measure';
 import { archiveCall, IMAGE, RANDOM } from './volumes';
 
 const TURNS = 3;
-/** Seconds; the usual limit is for the time that clients wait. */
+/** In seconds. The default limit is short, because clients wait during the pause. */
 const LIMIT = 300;
 const WRITE = 'while :; do date > /v/now; usleep 100000; done';
 
-/** How long a consistent backup pauses a service, against the engine's own archive call. */
+/** Compares the pause of a consistent backup with the engine's own archive call. */
 export async function bench(): Promise<BenchRow[]> {
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-bench-'));
   const engine = await startEngine({ hostname: 'bench' });

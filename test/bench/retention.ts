@@ -15,15 +15,15 @@ import { ofMainThread } from './measure';
 import type { BenchRow } from './measure';
 
 const BACKUPS = 100_000;
-/** What the plan of so many may take. */
+/** The time limit for deciding the retention of all `BACKUPS`. */
 const LIMIT_MS = 200;
 const HOUR = 3_600_000;
 const NOW = new Date('2026-11-22T12:00:00Z');
 const TURNS = 7;
 const COLD = '--cold';
-/** So many of them are deleted. */
+/** The number of backups that a prune deletes. */
 const DELETED = 300;
-/** How many there are where a deletion is the floor. */
+/** The number of backups in the baseline for deletions. */
 const FEW = 1000;
 
 const POLICY: VaultRetention = {
@@ -40,8 +40,8 @@ const POLICY: VaultRetention = {
 };
 
 /**
- * What is kept of a hundred thousand backups in no order, and why, against sorting them by their date; also by the first
- * call of a fresh process, of which nothing is compiled and no calendar is known yet.
+ * Compares the retention decision for 100,000 unsorted backups with sorting them by date. Also measures the first call
+ * in a new process, before any code is compiled or any calendar is cached.
  */
 export async function bench(): Promise<BenchRow[]> {
   const backups = manyBackups();
@@ -95,7 +95,7 @@ export async function bench(): Promise<BenchRow[]> {
   ];
 }
 
-/** The deletions of a prune among so many backups on the disk, in milliseconds of the processor; all before left out. */
+/** Returns the CPU milliseconds that a prune spends deleting, in a vault with this many backups. */
 async function timedPrune(backups: number): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'prune-bench-'));
   try {
@@ -153,13 +153,13 @@ function writeVault(folder: string, backups: number): void {
   }
 }
 
-/** What is measured in a process of its own. */
+/** The calls that are measured in a new process. */
 const FIRST = {
   sort: (backups: readonly PolicyBackup[]) => [...backups].sort((a, b) => a.created - b.created),
   decide: (backups: readonly PolicyBackup[]) => decide(POLICY, backups, NOW),
 };
 
-/** The first call of a fresh process, in milliseconds of the thread that makes it. */
+/** Returns the main thread's CPU milliseconds for the first call in a new process. */
 async function firstCall(work: keyof typeof FIRST): Promise<number> {
   const { stdout } = await promisify(execFile)(process.execPath, [__filename, COLD, work]);
   return Number(stdout);
@@ -188,7 +188,7 @@ function manyBackups(): PolicyBackup[] {
   });
 }
 
-/** Of the processor, in milliseconds: what else the machine does counts least there. */
+/** Returns CPU milliseconds, which other load on the machine affects least. */
 function timed(work: () => unknown): number {
   const started = process.cpuUsage();
   work();

@@ -6,11 +6,11 @@ import { SwarmConnections } from '../../src/systems/swarm/connections';
 
 const MANY = 300;
 const FEW = 3;
-/** Milliseconds that the engine takes for each answer, as one in another house does. */
+/** The latency of each engine response, as for a remote engine. */
 const ANSWER = 20;
 const TURNS = 5;
 
-/** How long a swarm of three hundred services waits for the first byte of a consistent backup, against one of three. */
+/** Compares the planning time of a consistent backup for 300 services and for 3. */
 export async function bench(): Promise<BenchRow[]> {
   const best = { many: Infinity, few: Infinity };
   for (let turn = 0; turn < TURNS; turn += 1) {
@@ -29,7 +29,6 @@ export async function bench(): Promise<BenchRow[]> {
   ];
 }
 
-/** In milliseconds. */
 async function planOf(services: number): Promise<number> {
   const engine = await standInEngine(services, ANSWER);
   const cluster = {

@@ -16,8 +16,8 @@ const IMAGE = `mirantis/ucp:${VERSION}`;
 const PASSPHRASE = 'correct horse battery';
 
 /**
- * The backup of a stand-in of the vendor's image, checked, encrypted and into the vault, against the engine's own call
- * for a container's output and gpg, which check nothing.
+ * Compares a verified, encrypted backup of the UCP mock with piping the container's output to gpg, which verifies
+ * nothing.
  */
 export async function bench(): Promise<BenchRow[]> {
   const gpg = await ensureGpg();
@@ -59,7 +59,7 @@ export async function bench(): Promise<BenchRow[]> {
       const container = (await engine.docker(...create)).trim();
       const url = `http://engine/containers/${container}`;
       const ask = `curl -sSfN -X POST --unix-socket ${engine.socket}`;
-      // It is attached before it starts, as what it writes goes to nobody else.
+      // Attach before starting the container, because its output is not logged anywhere.
       const byHand =
         `set -o pipefail; { sleep 0.1; ${ask} ${url}/start; } & ${ask} '${url}/attach?stream=1&stdout=1' | ` +
         `${gpg} --batch --quiet --pinentry-mode loopback --passphrase-file ${keys}/passphrase ` +

@@ -13,8 +13,8 @@ const CHANGES = 40;
 const WRITERS = 64;
 
 /**
- * What one change costs among a hundred thousand backups and among a thousand, and how much memory a list takes. Folders
- * are made for each run and go with it: a file a backup would be left behind otherwise.
+ * Compares the cost of one change among 100,000 and among 1,000 backups, and measures the memory of a list. The folders
+ * are deleted after each run, because they contain so many files.
  */
 export async function bench(): Promise<BenchRow[]> {
   const folder = await mkdtemp(join(await benchFolder(), 'vault-'));
@@ -22,7 +22,7 @@ export async function bench(): Promise<BenchRow[]> {
     const [many, few] = [join(folder, 'many'), join(folder, 'few')];
     await fill(many, MANY);
     await fill(few, FEW);
-    // Once for the compiler.
+    // Warms up the JIT compiler.
     await costs(few);
     const [atMany, atFew] = [await costs(many), await costs(few)];
     const among = `among ${MANY.toLocaleString('en')}`;
@@ -54,7 +54,7 @@ export async function bench(): Promise<BenchRow[]> {
   }
 }
 
-/** Microseconds of the processor. */
+/** CPU time in microseconds. */
 interface Costs {
   remove: number;
   update: number;
@@ -82,7 +82,7 @@ function open(folder: string): FolderVault {
   return openFolderVault({ folder, clock: { now: () => new Date() } });
 }
 
-/** Microseconds of the processor: what else the machine does counts least there. */
+/** Returns CPU microseconds, which other load on the machine affects least. */
 async function timed(work: () => Promise<unknown>): Promise<number> {
   const started = process.cpuUsage();
   await work();
@@ -90,7 +90,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
   return user + system;
 }
 
-/** Backups as they are made each hour, with what a manifest says of them. */
+/** Fills a vault with hourly backups and realistic manifests. */
 async function fill(vault: string, count: number): Promise<void> {
   const folder = join(vault, 'prod');
   await mkdir(folder, { recursive: true });

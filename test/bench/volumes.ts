@@ -11,13 +11,13 @@ const MEGABYTES = 1024;
 const FILES = 100_000;
 const TURNS = 3;
 export const IMAGE = 'shell:1';
-/** MB, of the whole process, with its threads. */
+/** For the whole process, including its threads. */
 const MOST_MEMORY = 150;
 
-/** What nothing compresses. */
+/** Writes incompressible data. */
 export const RANDOM = `dd if=/dev/urandom of=blob bs=1M count=${MEGABYTES} 2>/dev/null`;
 const SMALL = `i=0; while [ $i -lt ${FILES / 1000} ]; do mkdir $i; j=0; while [ $j -lt 1000 ]; do echo $j > $i/$j; j=$((j+1)); done; i=$((i+1)); done`;
-/** Of all names and bytes in a volume. */
+/** Prints checksums of all names and contents in a volume. */
 const SUM = 'find . -type f | sort | sha256sum; find . -type f | sort | xargs cat | sha256sum';
 
 function runIn(engine: RunningEngine, volume: string, script: string): Promise<string> {
@@ -32,7 +32,11 @@ async function mustBeAlike(engine: RunningEngine, volume: string, copy: string):
   throw new Error(`${copy} is not what ${volume} was.`);
 }
 
-/** Transfers a volume by the engine's own archive call. @param how further arguments of curl */
+/**
+ * Transfers a volume with the engine's own archive call.
+ *
+ * @param curlArgs further arguments for curl
+ */
 export async function archiveCall(
   engine: RunningEngine,
   volume: string,
@@ -47,7 +51,7 @@ export async function archiveCall(
   return run;
 }
 
-/** Volumes of a real engine, to the vault and back, against the engine's own archive call. */
+/** Compares backing up and restoring volumes of a real engine with the engine's own archive call. */
 export async function bench(): Promise<BenchRow[]> {
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-bench-'));
   const engine = await startEngine({ hostname: 'bench' });
@@ -79,7 +83,7 @@ export async function bench(): Promise<BenchRow[]> {
 
     const tar = join(folder, 'data.tar');
     const archive = (volume: string, ...how: string[]) => archiveCall(engine, volume, ...how);
-    // What a turn has written goes away before the next: else the disk would be at work with it meanwhile.
+    // Each turn first deletes the previous output, or the disk would still be busy writing it.
     let id = '';
     const backup = await sideBySide(
       async () => {

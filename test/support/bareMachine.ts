@@ -27,23 +27,24 @@ chroot=$(command -v chroot)
 PATH=/usr/bin exec "$chroot" "$root" bash -e -o pipefail /typed`;
 
 export interface BareMachine {
-  /** Takes the machine's disk. */
+  /** The folder in which the machine's root is created. */
   folder: string;
-  /** What the person types when gpg asks. */
+  /** The passphrase that gpg gets. */
   passphrase: string;
   /** Besides bash, gpg, tar and a few core utilities: names or paths. */
   programs: readonly string[];
   /** The only ports of 127.0.0.1 that it reaches. */
   ports?: readonly number[];
-  /** Files, folders and sockets of this machine, read-only, by their paths on the bare one. */
+  /** Read-only mounts of files, folders and sockets, keyed by their path inside the bare machine. */
   mounts?: Readonly<Record<string, string>>;
   env?: Readonly<Record<string, string>>;
 }
 
 /**
- * Runs commands in one shell on a machine with its own network, files and processes. The first failure throws. Needs root.
+ * Runs commands in one shell on a machine with its own network, files and processes. Throws at the first failure. Needs
+ * root.
  *
- * @returns the output, and where the machine's home folder is on this one
+ * @returns the output, and the host path of the machine's home folder
  */
 export async function onBareMachine(
   { folder, passphrase, programs, ports = [], mounts = {}, env }: BareMachine,

@@ -4,21 +4,21 @@ import type { Log } from '../../src/sandbox/parts/log';
 
 let running: Promise<Browser> | undefined;
 
-/** The headless Chromium of this process: started when it is first asked for, and installed where it is missing. */
+/** Returns this process's headless Chromium. Installs and starts it on first use. */
 export function theBrowser(log?: Log): Promise<Browser> {
   running ??= start(log);
   running.catch(() => (running = undefined));
   return running;
 }
 
-/** Ends it, if it was started. */
+/** Closes the browser, if it was started. */
 export async function closeBrowser(): Promise<void> {
   const browser = await running;
   running = undefined;
   await browser?.close();
 }
 
-// It serves all files that mocha runs in one process.
+// All test files of one mocha process share the browser.
 if ('after' in globalThis) after(closeBrowser);
 
 async function start(log?: Log): Promise<Browser> {
@@ -26,7 +26,7 @@ async function start(log?: Log): Promise<Browser> {
   return chromium.launch({
     executablePath,
     args: [...chromiumArguments],
-    // A machine at its limits takes more than the usual half a minute.
+    // A busy machine needs more than the default 30 seconds.
     timeout: 120_000,
     // The process that runs the tests ends its children itself.
     handleSIGINT: false,
@@ -36,8 +36,8 @@ async function start(log?: Log): Promise<Browser> {
 }
 
 /**
- * Tells for how many milliseconds a page's own thread has worked so far. What else the machine does is not in it, as it
- * is in what a clock tells.
+ * Returns a function that reads the CPU milliseconds of a page's thread. Unlike wall time, they exclude other load on
+ * the machine.
  */
 export async function workOf(page: Page): Promise<() => Promise<number>> {
   const session = await page.context().newCDPSession(page);

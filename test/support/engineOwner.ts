@@ -1,6 +1,6 @@
 import { startEngine } from '../../src/sandbox/parts/dockerEngine';
 
-/** A process of its own that starts an engine with a container, says so, and waits to be killed. */
+/** A child process that starts an engine with a container, prints its details, and waits to be killed. */
 async function main(): Promise<void> {
   const engine = await startEngine();
   await engine.importBusybox('shell:1');

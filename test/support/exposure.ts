@@ -2,26 +2,25 @@ import { linkSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:f
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** Milliseconds between two looks. */
 const EVERY = 50;
 
 /**
- * Looks for values that programs must not reveal, while they run: in the arguments of every program, and in the files of
- * a folder. Files that are deleted meanwhile are kept, and searched at the end.
+ * Watches for secret values in the arguments of all running programs, and in the files of a folder. Files that are
+ * deleted in the meantime are searched too.
  */
 export class ExposureWatch {
   /** Arguments with one of the values. */
   readonly inArguments = new Set<string>();
-  /** Programs that were seen by a word in their arguments, as a sign that the watch sees them at all. */
+  /** The expected words that were found in arguments, which proves that the watch sees the programs. */
   readonly seen = new Set<string>();
   private readonly kept = new Set<string>();
   private readonly forms: readonly string[];
   private readonly timer: NodeJS.Timeout;
 
   /**
-   * @param folder its files are watched
-   * @param keep a folder outside of it, on the same disk
-   * @param words that the arguments of programs are expected to have
+   * @param folder the folder to watch
+   * @param keep a folder for hard links, outside `folder` but on the same disk
+   * @param words words that the programs' arguments are expected to contain
    */
   constructor(
     private readonly values: readonly string[],
@@ -37,7 +36,7 @@ export class ExposureWatch {
     }, EVERY);
   }
 
-  /** Ends the watch. @returns files with one of the values, also deleted ones */
+  /** Stops watching, and returns the files that contain a value, including deleted ones. */
   async stop(): Promise<string[]> {
     clearInterval(this.timer);
     this.keepFiles();
@@ -53,7 +52,7 @@ export class ExposureWatch {
     }
   }
 
-  /** A second name keeps a file's content when it is deleted. */
+  /** A hard link keeps a file's content after it is deleted. */
   private keepFiles(): void {
     for (const entry of readdirSync(this.folder, { recursive: true, withFileTypes: true })) {
       if (!entry.isFile()) continue;
@@ -70,7 +69,7 @@ export class ExposureWatch {
   }
 }
 
-/** Files below a folder that have one of the values, as it is or encoded. */
+/** Returns the files below a folder that contain one of the values, plain or encoded. */
 export async function filesWith(values: readonly string[], folder: string): Promise<string[]> {
   const forms = formsOf(values);
   const found: string[] = [];
@@ -83,7 +82,7 @@ export async function filesWith(values: readonly string[], folder: string): Prom
   return found;
 }
 
-/** A value as it is, in hexadecimal digits, and in Base64 wherever it begins in the encoded text. */
+/** Returns each value as plain text, as hex, and as Base64 in all three alignments. */
 export function formsOf(values: readonly string[]): string[] {
   return values.flatMap((value) => {
     const bytes = Buffer.from(value);
@@ -99,7 +98,7 @@ function readIfThere(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {
-    // It has ended.
+    // The process has exited.
     return '';
   }
 }

@@ -1,10 +1,10 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import type { AgentClock } from '../../src/core/agent/ports';
 
-/** More wakings than this at one moment are a loop that never rests. */
+/** More wake-ups than this at the same time indicate a busy loop. */
 const MOST_WAKINGS = 1000;
 
-/** A clock that goes only as a test lets it. Whoever sleeps by it wakes up in order. */
+/** A clock that only advances when a test advances it. Sleepers wake up in order. */
 export class FakeClock implements AgentClock {
   private time: number;
   private sleepers: { until: number; wake: () => void }[] = [];
@@ -37,12 +37,12 @@ export class FakeClock implements AgentClock {
     });
   }
 
-  /** For work that takes so long by this clock; ends early as the signal is aborted. */
+  /** Simulates work of this duration. Ends early if the signal is aborted. */
   wait(milliseconds: number, signal: AbortSignal): Promise<void> {
     return this.sleepUntil(new Date(this.time + milliseconds), signal);
   }
 
-  /** Time stands still until this has ended: for work on real files. */
+  /** Stops the clock until the work has finished. Use it for work on real files. */
   async during<T>(work: Promise<T>): Promise<T> {
     this.inFlight += 1;
     try {
@@ -52,7 +52,6 @@ export class FakeClock implements AgentClock {
     }
   }
 
-  /** Lets time pass. */
   advance(milliseconds: number): Promise<void> {
     return this.runTo(this.time + milliseconds);
   }
@@ -73,7 +72,7 @@ export class FakeClock implements AgentClock {
     this.time = Math.max(this.time, until);
   }
 
-  /** The clock is set, or the machine slept: no time passes for whoever waits, and all look soon after. */
+  /** Simulates a changed clock or a suspended machine: the time jumps, and all sleepers wake up. */
   async jump(milliseconds: number): Promise<void> {
     await this.settle();
     this.time += milliseconds;
@@ -81,7 +80,7 @@ export class FakeClock implements AgentClock {
     await this.settle();
   }
 
-  /** Until nothing moves any more without time passing. */
+  /** Waits until all work that does not depend on the clock has finished. */
   async settle(): Promise<void> {
     for (let quiet = 0; quiet < 5;) {
       await turn();

@@ -2,17 +2,17 @@ import { createServer, request as httpRequest } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-/** What goes wrong on the way. Bytes are those of the answer's body. */
+/** A fault to inject. `after` counts bytes of the response body. */
 export type Fault =
-  /** Answers by itself; nothing reaches the server. */
+  /** Sends this response without contacting the server. */
   | { kind: 'answer'; status: number; body?: string; headers?: Record<string, string> }
   /** Breaks the connection in the middle of the answer. */
   | { kind: 'cut'; after: number }
-  /** Ends the answer early, as if it were whole. */
+  /** Ends the response early, as if it were complete. */
   | { kind: 'end'; after: number }
   /** Stops sending and keeps the connection. */
   | { kind: 'stall'; after: number }
-  /** Takes the request and never answers; the server gets it. */
+  /** Forwards the request, but never responds. */
   | { kind: 'silent' }
   /** Breaks the connection before anything is answered; the server gets nothing. */
   | { kind: 'reset' }
@@ -28,15 +28,15 @@ export interface FaultRule {
 
 export interface FaultProxy {
   readonly address: string;
-  /** Method and path of what came, in order. */
+  /** The received requests, in order. */
   readonly requests: readonly { method: string; path: string; headers: Record<string, unknown> }[];
-  /** From now on; replaces the fault before. Undefined: none. */
+  /** Replaces the current fault. Undefined removes it. */
   inject(fault: Fault | undefined, rule?: FaultRule): void;
   close(): Promise<void>;
 }
 
 /**
- * Stands between us and an HTTP server and spoils what passes, on order.
+ * Starts an HTTP proxy that injects faults on demand.
  *
  * @param target the server's address, `http://host:port`
  */
@@ -87,11 +87,11 @@ function forward(
   fault: Fault | undefined,
 ): void {
   const { method, url = '/', headers } = incoming;
-  // With the host that was asked for: it may be signed.
+  // Keeps the original Host header, because it may be signed.
   const onward = httpRequest(target + url, { method, headers, agent: false });
   onward.on('error', () => outgoing.destroy());
   outgoing.on('close', () => onward.destroy());
-  // A sender that breaks off must look like that to the server too.
+  // If the client aborts, the server must see an abort too.
   incoming.on('close', () => {
     if (!incoming.complete) onward.destroy();
   });

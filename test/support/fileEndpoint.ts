@@ -2,8 +2,8 @@ import { createReadStream, statSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-// A process of its own: serves one file as a cluster's snapshot, and passes everything else on to a real cluster.
-// argv: the cluster's address, the file. Prints its own address.
+// A child process that serves one file as a cluster's snapshot, and forwards all other requests to a real cluster.
+// Arguments: the cluster's address and the file. Prints its own address.
 
 const [, , cluster = '', file = ''] = process.argv;
 

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 const foreign = /^(CONSUL_|DOCKER_|VAULT_|NOMAD_|UPSUN_|DCOS_|AWS_|CLUSTER_BACKUP_(?!CACHE$))/;
 
 /**
- * The same for a window of the editor. It looks for a Consul where the environment says: at a socket that is not there,
- * and never at whatever this machine runs.
+ * Like `isolatedEnvironment`, for an editor window. Points Consul discovery at a missing socket, so that it never finds
+ * a Consul of this machine.
  */
 export async function windowEnvironment(folder: string): Promise<NodeJS.ProcessEnv> {
   const CONSUL_HTTP_ADDR = `unix://${join(folder, 'no-consul.sock')}`;
   return { ...(await isolatedEnvironment(folder)), CONSUL_HTTP_ADDR };
 }
 
-/** An environment in which the user's own configuration, clusters and keys can't be met. */
+/** Returns an environment that hides the user's own configuration, clusters and keys. */
 export async function isolatedEnvironment(folder: string): Promise<NodeJS.ProcessEnv> {
   const own: Record<string, string> = {
     HOME: join(folder, 'home'),
@@ -26,7 +26,7 @@ export async function isolatedEnvironment(folder: string): Promise<NodeJS.Proces
   return {
     ...own,
     ...Object.fromEntries(hidden.map((name) => [name, undefined])),
-    // Without keys the client of AWS would ask the machine's cloud for some.
+    // Without keys, the AWS client would query the cloud's metadata service.
     AWS_EC2_METADATA_DISABLED: 'true',
   };
 }

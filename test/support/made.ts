@@ -3,28 +3,28 @@ import type { Backup, HostedBackup, MadeBackup } from '../../src/core/model';
 import { isHosted } from '../../src/core/plan';
 import type { AnyPlan, HostedRestorePlan, RestorePlan } from '../../src/core/plan';
 
-/** The backup that was made, as it lies in the vault. */
+/** Asserts that the backup is in the vault, and returns it. */
 export async function stored(made: Promise<MadeBackup>): Promise<Backup> {
   const { backup } = await made;
   assert.ok(backup, 'it came into the vault');
   return backup;
 }
 
-/** The backup that was made, as the platform keeps it. */
+/** Asserts that the backup is on the platform, and returns it. */
 export async function hosted(made: Promise<MadeBackup>): Promise<HostedBackup> {
   const { hosted } = await made;
   assert.ok(hosted, 'it stayed on the platform');
   return hosted;
 }
 
-/** The plan of a restore that reads the backup. */
+/** Asserts that the plan restores from a backup file, and returns it. */
 export async function readPlan(made: Promise<AnyPlan>): Promise<RestorePlan> {
   const plan = await made;
   assert.ok(!isHosted(plan), 'it is restored from here');
   return plan;
 }
 
-/** The plan of a restore that the platform makes. */
+/** Asserts that the plan restores on the platform, and returns it. */
 export async function hostedPlan(made: Promise<AnyPlan>): Promise<HostedRestorePlan> {
   const plan = await made;
   assert.ok(isHosted(plan), 'the platform restores it');

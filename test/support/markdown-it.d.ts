@@ -1,4 +1,4 @@
-/** The little of it that tests use; it has no types of its own. */
+/** The parts of markdown-it that tests use. The package has no types. */
 declare module 'markdown-it' {
   export interface Token {
     type: string;

@@ -4,7 +4,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 
-/** What storage services do that the real one of the tests can't be made to do. Each is documented by a vendor. */
+/**
+ * Behaviors of storage services that the real S3 server of the tests can't simulate. Each is documented by a vendor.
+ */
 export interface Behaviour {
   /**
    * Refuses what needs these permissions. Without s3:ListBucket, a file that does not exist is refused as well.
@@ -26,9 +28,12 @@ export interface Behaviour {
    * https://github.com/minio/minio-go/issues/719. `endless`: a page that does not end. `dripping`: one byte at a time.
    */
   list?: 'cut' | 'repeated' | 'endless' | 'dripping';
-  /** So many requests get "503 Slow Down". https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html */
+  /**
+   * The number of requests that get "503 Slow Down".
+   * https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html
+   */
   slowDown?: number;
-  /** So many requests get no answer, and their connections stay open. */
+  /** The number of requests that get no response. Their connections stay open. */
   silent?: number;
   /** Refuses all access keys but this one. */
   key?: string;
@@ -51,7 +56,7 @@ export interface MockS3 {
   behaviour: Behaviour;
   /** Permission, key and status of each request, e.g. `s3:GetObject prod/x.snap 200`. */
   readonly requests: string[];
-  /** As they arrived; a whole address if this server was used as a proxy. */
+  /** The request targets as received: absolute URLs if this server was used as a proxy. */
   readonly urls: string[];
   /** By key, the newest last. */
   readonly files: Map<string, Version[]>;

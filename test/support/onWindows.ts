@@ -35,7 +35,10 @@ export async function onWindows(
   return outcome;
 }
 
-/** `node onWindows.js SCRIPT ARGUMENTS…`: a step of the tests on Windows. What Wine lacks is named, and no failure. */
+/**
+ * `node onWindows.js SCRIPT ARGUMENTS…` runs a test step on Windows. Features that Wine lacks are reported, but do not
+ * fail the step.
+ */
 async function main(): Promise<void> {
   const counts = process.env['CLUSTER_BACKUP_TEST_COUNTS'];
   const env = {

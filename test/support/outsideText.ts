@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 
-/** What programs take for more than text, and single characters that they stumble over. */
+/** Strings that programs interpret as markup or commands, and characters that often break them. */
 const PIECES = [
   ...['[x](command:evil)', '[a](https://b "c")', '](', '$(bug)', '\\$(sync~spin)', '${HOME}', '$$'],
   ...['%h', '%%', '&amp;', '&lt;b&gt;', '&#42;', '<b>', '<!--', '-->', 'http://a.b/c', 'www.a.b'],
@@ -10,7 +10,7 @@ const PIECES = [
   ...['\u202e', '\ud800', '\udfff', '🗄️', 'ß', 'null', '~', '0x1'],
 ];
 
-/** Names and messages as nobody expects them. */
+/** Generates unusual names and messages. */
 export const outsideText = fc
   .array(fc.oneof(fc.constantFrom(...PIECES), fc.string({ unit: 'binary', maxLength: 3 })), {
     maxLength: 8,

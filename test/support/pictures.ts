@@ -24,7 +24,7 @@ const DAY = 86_400_000;
 
 type Shoot = (window: Workbench, name: string) => Promise<void>;
 
-/** Backups as they are there after some weeks: with their label, or by schedule. */
+/** Creates a few weeks of history, with labeled and scheduled backups. */
 async function earlierBackups(place: Place, address: string): Promise<void> {
   const { activities, folder, vault } = place;
   const operations = createOperations({ activities, state: folder, by: 'pictures', env: {} });

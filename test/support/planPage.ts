@@ -5,13 +5,13 @@ import { repositoryRoot } from '../../src/sandbox/parts/folders';
 import { theBrowser, workOf } from './browser';
 import { itemisedPlan } from './plans';
 
-/** What the editor hands a page, kept for the test to read. */
+/** The state of the mock editor API: the page's messages and its saved state. */
 interface Editor {
   sent: PlanRequest[];
   kept: unknown;
 }
 
-/** The built page of a plan in a browser, without an editor around it: fast, and any plan can be shown. */
+/** The built plan page in a browser without the editor, which is fast and can show any plan. */
 export class PlanPage {
   private constructor(
     readonly page: Page,
@@ -39,7 +39,7 @@ export class PlanPage {
     return new PlanPage(page, await workOf(page));
   }
 
-  /** Sends what the editor shows; gives the milliseconds of work until it is drawn and laid out. */
+  /** Shows a plan, and returns the CPU milliseconds for rendering and layout. */
   async show(changes: Partial<ShownPlan>): Promise<number> {
     const plan = itemisedPlan([]);
     const shown = {
@@ -58,14 +58,14 @@ export class PlanPage {
     });
     const before = await this.worked();
     await this.page.evaluate((reply) => {
-      // Handled at once, other than by postMessage.
+      // Unlike postMessage, this is handled synchronously.
       window.dispatchEvent(new MessageEvent('message', { data: reply }));
       document.body.getBoundingClientRect();
     }, data);
     return (await this.worked()) - before;
   }
 
-  /** What the page asked of the editor so far. */
+  /** Returns the messages that the page has sent to the editor. */
   async sent(): Promise<PlanRequest[]> {
     return this.page.evaluate(() => (window as unknown as { editor: Editor }).editor.sent);
   }

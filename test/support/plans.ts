@@ -1,12 +1,12 @@
 import type { PlannedChange, RestorePlan } from '../../src/core/plan';
 
-/** A change as an adapter plans it, from its id. */
+/** Creates a planned change from its ID. */
 export function change(id: string, changes: Partial<PlannedChange> = {}): PlannedChange {
   const [kind = '', ...rest] = id.split('/');
   return { id, kind, name: rest.at(-1) ?? kind, action: 'create', chosen: true, ...changes };
 }
 
-/** A plan object by object; possible where a chosen change has something to do. */
+/** Creates a plan with a change for each object. It is possible if a chosen change creates or updates something. */
 export function itemisedPlan(
   changes: PlannedChange[],
   more: Partial<RestorePlan> = {},

@@ -7,7 +7,7 @@ export const POLICY_READ_AT = '2026-05-03T10:00:00.000Z';
 
 const HOUR = 3_600_000;
 
-/** Backups every so often, newest first, all sound. */
+/** Creates intact backups at a fixed interval, newest first. */
 export function backupsEvery(hours: number, count: number, bytes = 4_000_000): NamedBackup[] {
   const newest = Date.parse('2026-05-03T09:00:00Z');
   return Array.from({ length: count }, (_, at) => ({
@@ -22,7 +22,7 @@ export function backupsEvery(hours: number, count: number, bytes = 4_000_000): N
   }));
 }
 
-/** What the editor tells the page. */
+/** Returns the data that the editor sends to the policy page. */
 export function shownPolicy(changes: Partial<ShownPolicy> = {}): ShownPolicy {
   return {
     cluster: 'prod',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { isClusterBackupError } from '../../src/core/errors';
 import type { ClusterBackupError } from '../../src/core/errors';
 
-/** Expects one of our errors, with whole sentences for the person, and gives it to look at. */
+/** Asserts that the promise rejects with this error code and with complete sentences, and returns the error. */
 export async function refused(
   promise: Promise<unknown>,
   code: string,

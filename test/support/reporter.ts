@@ -2,25 +2,25 @@ import { writeFileSync } from 'node:fs';
 import Mocha from 'mocha';
 import { MissingPart } from '../../src/sandbox/parts/missing';
 
-/** What a run of tests came to; one shape for every kind of run. */
+/** The result of a test run, in the same format for every kind of run. */
 export interface TestCounts {
   passed: number;
   failed: number;
   skipped: number;
-  /** Which failed and why, to be told once more at the end of a long run. */
+  /** The failed tests with their errors, printed again at the end of the run. */
   failures: string[];
   /** Built files with a failed test, e.g. `out/test/unit/a.test.js`: they can be run again on their own. */
   failedFiles: string[];
-  /** Parts that this machine lacks: what needs them was not tested. With CI set that is a failure. */
+  /** Programs that this machine lacks, so their tests did not run. With CI set, that is a failure. */
   missing: string[];
-  /** Tests, and what is done before and after them, that took a second or more. */
+  /** Tests and hooks that took a second or more. */
   slow: { title: string; ms: number }[];
 }
 
 const STORY_LINES = 25;
 const SLOW_MS = 1000;
 
-/** Leaves the counts in the file that the environment names. */
+/** Writes the counts to the file in CLUSTER_BACKUP_TEST_COUNTS. */
 export function writeCounts(counts: TestCounts): void {
   const file = process.env['CLUSTER_BACKUP_TEST_COUNTS'];
   if (file !== undefined) writeFileSync(file, JSON.stringify(counts));
@@ -30,7 +30,7 @@ export function noCounts(): TestCounts {
   return { passed: 0, failed: 0, skipped: 0, failures: [], failedFiles: [], missing: [], slow: [] };
 }
 
-/** Counts what a run comes to, while it goes on. */
+/** Returns counts that are updated while the tests run. */
 export function countsOf(runner: Mocha.Runner): TestCounts {
   const events = Mocha.Runner.constants;
   const counts = noCounts();
@@ -44,7 +44,7 @@ export function countsOf(runner: Mocha.Runner): TestCounts {
   runner.on(events.EVENT_HOOK_END, timed);
   const lacking = new Map<Mocha.Suite | undefined, MissingPart>();
   runner.on(events.EVENT_TEST_FAIL, (test: Mocha.Runnable, error: unknown) => {
-    // What a suite never had it can't tidy up either.
+    // If a suite lacks a program, its cleanup hooks fail for the same reason.
     const known = test instanceof Mocha.Hook ? lacking.get(test.parent) : undefined;
     const missing = error instanceof MissingPart ? error : known;
     if (missing !== undefined) lacking.set(test.parent, missing);
@@ -56,7 +56,7 @@ export function countsOf(runner: Mocha.Runner): TestCounts {
   return counts;
 }
 
-/** Counts a failure, or names the part for want of which it could not be otherwise. */
+/** Counts a failure, or records the missing program that caused it. */
 export function fail(counts: TestCounts, title: string, error: unknown): void {
   if (error instanceof MissingPart && !['1', 'true'].includes(process.env['CI'] ?? '')) {
     counts.missing.push(error.message);
@@ -66,14 +66,14 @@ export function fail(counts: TestCounts, title: string, error: unknown): void {
   counts.failures.push(`${title}\n${storyOf(error)}`);
 }
 
-/** An assertion's own stack says where; of the rest the beginning is enough. */
+/** Returns the indented first lines of the error's stack. */
 function storyOf(error: unknown): string {
   const story = error instanceof Error ? (error.stack ?? error.message) : String(error);
   const lines = story.split('\n').slice(0, STORY_LINES);
   return lines.map((line) => `    ${line}`).join('\n');
 }
 
-/** Prints as the spec reporter does and leaves the counts in a file, so that nobody has to parse text. */
+/** Prints like the spec reporter, and also writes the counts to a file so that no output has to be parsed. */
 export default class CountingReporter extends Mocha.reporters.Spec {
   constructor(runner: Mocha.Runner, options?: Mocha.MochaOptions) {
     super(runner, options);

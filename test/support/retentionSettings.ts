@@ -4,7 +4,7 @@ import type { ShownPolicy } from '../../src/app/messages/policyMessages';
 /** When the settings of the tests were read. */
 export const READ_AT = '2026-05-03T10:00:00.000Z';
 
-/** Three kinds: one set, one default, one that makes none. */
+/** Returns settings for three environment types: customized, default, and without schedules. */
 export function retentionSettings(changes: Partial<RetentionSettings> = {}): RetentionSettings {
   return {
     editable: true,
@@ -48,7 +48,7 @@ export function retentionSettings(changes: Partial<RetentionSettings> = {}): Ret
   };
 }
 
-/** A change of the first kind, planned. */
+/** Returns a planned change of the first environment type. */
 export function retentionPlan(changes: Partial<RetentionPlan> = {}): RetentionPlan {
   const body = { data_retention: { production: { max_backups: 40 } } };
   return {
@@ -62,7 +62,7 @@ export function retentionPlan(changes: Partial<RetentionPlan> = {}): RetentionPl
   };
 }
 
-/** What the editor tells the page. */
+/** Returns the data that the editor sends to the retention page. */
 export function shownRetention(changes: Partial<ShownPolicy> = {}): ShownPolicy {
   return {
     cluster: 'shop',

@@ -1,6 +1,6 @@
 import type { Sheet } from '../../src/core/sheet';
 
-/** A sheet with one of each part, in which `text` stands wherever outside text can. */
+/** Returns a sheet with every kind of element, with `text` wherever external text can appear. */
 export function sampleSheet(text: string): Sheet {
   const command = `cluster-backup restore ${'0'.repeat(26)} --to prod`;
   return {

@@ -4,25 +4,25 @@ import type { Screen } from '../../src/vscode/panels/webviewPage';
 import { repositoryRoot } from '../../src/sandbox/parts/folders';
 import { theBrowser } from './browser';
 
-/** What the editor hands a page, kept for the test to read. */
+/** The state of the mock editor API: the page's messages and its saved state. */
 interface Editor {
   sent: unknown[];
   kept: unknown;
 }
 
-/** The page's folder as an address, as the editor gives it one. */
+/** The origin from which the page's files are served. */
 const ORIGIN = 'http://page.test';
-/** As the editor's pages have it. */
+/** The same content security policy as in the editor. */
 const POLICY = `default-src 'none'; style-src ${ORIGIN}; font-src ${ORIGIN}; script-src 'nonce-test'`;
 
 /**
- * A built page in a browser, without an editor around it: fast, any state can be shown, and under the same policy as in
- * the editor, so that what it forbids is not there.
+ * A built page in a browser without the editor, which is fast and can show any state. The editor's content security
+ * policy still applies.
  */
 export class ScreenPage<Request> {
   private constructor(
     readonly page: Page,
-    /** What the browser complained of. */
+    /** Console errors and uncaught exceptions. */
     readonly complaints: string[],
   ) {}
 
@@ -58,24 +58,24 @@ export class ScreenPage<Request> {
     return new ScreenPage<Request>(page, complaints);
   }
 
-  /** Hands the page a message of the editor's; handled when this resolves. */
+  /** Sends the page a message from the editor, and resolves when it has been handled. */
   reply(reply: unknown): Promise<void> {
     return this.page.evaluate((data) => {
       window.dispatchEvent(new MessageEvent('message', { data }));
     }, reply);
   }
 
-  /** What the page asked of the editor so far. */
+  /** Returns the messages that the page has sent to the editor. */
   sent(): Promise<Request[]> {
     return this.page.evaluate(() => (window as unknown as { editor: Editor }).editor.sent as never);
   }
 
-  /** What the page would have when it comes back after being hidden. */
+  /** Returns the state that the page saved for when it is shown again. */
   kept(): Promise<unknown> {
     return this.page.evaluate(() => (window as unknown as { editor: Editor }).editor.kept);
   }
 
-  /** How wide the page is with all that would have to be scrolled to (pixels), and its controls that have no name. */
+  /** Returns the page's scroll width in pixels, and the controls that have no accessible name. */
   measured(): Promise<{ width: number; nameless: string[] }> {
     return this.page.evaluate(() => ({
       width: document.documentElement.scrollWidth,

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 
 /**
- * The seed of all that tests draw: examples of properties, random clusters, the moments at which a process is killed. The
- * same in every run, so that a change is judged by what it changes. CLUSTER_BACKUP_TEST_SEED draws others.
+ * Returns the seed for everything random in tests: property examples, random clusters and crash points. It is fixed, so
+ * that a result depends only on the code. CLUSTER_BACKUP_TEST_SEED overrides it.
  */
 export function firstSeed(): number {
   return Number(process.env['CLUSTER_BACKUP_TEST_SEED'] ?? 1);

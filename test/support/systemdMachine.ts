@@ -7,22 +7,22 @@ import { silent } from '../../src/sandbox/parts/log';
 import { run, startProcess } from '../../src/sandbox/parts/processes';
 import { waitFor } from '../../src/sandbox/parts/wait';
 
-/** Generous: other tests run beside these (ms). */
+/** Generous, because other tests run at the same time. */
 const PATIENCE = 120_000;
 const NAMESPACES = ['--mount', '--pid', '--cgroup', '--uts', '--ipc'];
 
 /** A machine whose first process is systemd: namespaces of its own, with this machine's programs and network. */
 export interface SystemdMachine {
-  /** Runs a program in it, as root, to its end and gives what it printed; a failure throws with all it said. */
+  /** Runs a program as root and returns its output. If it fails, the error includes the output. */
   run(program: string, ...args: string[]): Promise<string>;
-  /** What stands in its journal. */
+  /** Returns the systemd journal. */
   journal(): Promise<string>;
   stop(): Promise<void>;
 }
 
 /**
- * A group of processes of its own, so that systemd finds none but its own there. Whatever way control
- * groups are mounted on this machine, the newer kind is one tree that may be mounted once more.
+ * Enters a new control group, so that systemd sees only its own processes. The v2 tree can be mounted again, however
+ * this machine mounts its control groups.
  */
 const enterGroup = `
 mount --make-rprivate /
@@ -34,9 +34,9 @@ exec unshare --cgroup --pid --fork --kill-child --mount --uts --ipc --mount-proc
 `;
 
 /**
- * Of this machine it sees the programs, and may write to none of it: `/`, `/sys` and `/proc/sys` are for
- * reading, `/etc` is a copy, `/dev`, `/run` and `/tmp` are its own. Nothing of what this machine starts at boot
- * is started there. Arguments: a name, then pairs of a folder or file here and its path there.
+ * Boots systemd without write access to this machine: `/`, `/sys` and `/proc/sys` are read-only, `/etc` is a copy, and
+ * `/dev`, `/run` and `/tmp` are private. This machine's boot services are not started. Arguments: a name, then pairs of
+ * a host path and its path inside.
  */
 const boot = `
 umount /sys/fs/cgroup
@@ -80,9 +80,9 @@ exec env -i container=lab PATH="$PATH" /usr/lib/systemd/systemd --system --unit=
 `;
 
 /**
- * Starts one. The kernel ends everything in it when this process ends, however it does. Needs root.
+ * Starts a systemd machine. The kernel kills all its processes when this process exits for any reason. Needs root.
  *
- * @param mounts what of this machine it may write to: paths there, each below /srv, by paths here
+ * @param mounts writable mounts: maps host paths to paths below /srv
  */
 export async function startSystemdMachine(
   mounts: Readonly<Record<string, string>>,
@@ -103,7 +103,7 @@ export async function startSystemdMachine(
     journal: () => inside('journalctl', '--no-pager', '--output=cat'),
     async stop() {
       await holder.stop('SIGKILL');
-      // It is gone only when all that ran in it is.
+      // The first process exits only after all others in the machine.
       await waitFor('systemd to end', async () => !(await exists(`/proc/${pid}`)) || undefined, {
         timeoutMs: PATIENCE,
       });

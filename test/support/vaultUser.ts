@@ -6,21 +6,21 @@ import { openFolderVault } from '../../src/vault/folderVault';
 import { clock, readAll, sha256, writeBackup } from '../unit/vault/fixtures';
 
 /**
- * Uses a vault beside others, in a process of its own.
- * Arguments: folder of the vault, role, rounds of a writer. Readers and watchers go on until there is a file `done`.
+ * A child process that uses a vault at the same time as others.
+ * Arguments: the vault's folder, a role, and a writer's rounds. Readers and watchers run until a file `done` exists.
  */
 const [folder = '', role = '', rounds = '0'] = process.argv.slice(2);
 const vault = openFolderVault({ folder, clock, settleMs: 0 });
 const isDone = () => existsSync(join(folder, '..', 'done'));
 
-/** What somebody else deleted after it was listed. */
+/** Whether another process deleted the backup after it was listed. */
 function hasGone(error: unknown): boolean {
   const { code } = error as { code?: string };
   return code === 'core.unknownBackup' || code === 'vault.missingFile';
 }
 
 const roles: Record<string, () => Promise<void>> = {
-  /** Of each three backups one is deleted again, and every one is changed twice. Prints the ids that stay. */
+  /** Updates every backup twice, and deletes every third. Prints the IDs of those that are kept. */
   write: async () => {
     for (let round = 0; round < Number(rounds); round++) {
       const { manifest } = await writeBackup(vault, randomBytes(50_000));
@@ -31,7 +31,7 @@ const roles: Record<string, () => Promise<void>> = {
       else writeFileSync(1, `${id}\n`);
     }
   },
-  /** Reads every backup whole, again and again, as a virus scanner would. */
+  /** Reads every backup repeatedly, as a virus scanner would. */
   read: async () => {
     let read = 0;
     while (!isDone()) {
@@ -47,7 +47,7 @@ const roles: Record<string, () => Promise<void>> = {
     }
     writeFileSync(1, `${read}\n`);
   },
-  /** Lists the vault whenever it is told of a change, as an editor does. */
+  /** Lists the vault on every change, as an editor does. */
   watch: async () => {
     let told = 0;
     const lists: Promise<unknown>[] = [];

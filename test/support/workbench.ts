@@ -17,7 +17,7 @@ export interface WorkbenchOptions {
   files?: Record<string, string | Buffer>;
   settings?: Record<string, unknown>;
   env?: NodeJS.ProcessEnv;
-  /** A process in whose network the extension runs; left out: this machine's. */
+  /** The ID of a process in whose network namespace the extension runs. Default: this machine's network. */
   network?: number;
 }
 
@@ -28,7 +28,7 @@ const themes: Record<Theme, readonly [name: string, kind: string]> = {
   'high-contrast-light': ['Default High Contrast Light', 'hc-light'],
 };
 
-/** Drawing that nobody looks at, and what lies over a row that is to be clicked. */
+/** Turns off needless drawing, and overlays that could cover a row to be clicked. */
 const calm = {
   'workbench.reduceMotion': 'on',
   'workbench.tree.enableStickyScroll': false,
@@ -36,7 +36,7 @@ const calm = {
   'editor.cursorBlinking': 'solid',
 };
 
-/** What a busy machine may take for anything (ms). */
+/** The timeout for any action, long enough for a busy machine. */
 const PATIENCE = 90_000;
 
 /** What `npm run package` makes. */
@@ -45,7 +45,7 @@ export const packagedExtension = join(repositoryRoot, 'cluster-backup.vsix');
 /** The window that is open. */
 let shown: Workbench | undefined;
 
-// What a person would see where a test fails.
+// Takes a screenshot when a test fails.
 if ('afterEach' in globalThis) {
   afterEach(async function () {
     const isWanted = process.env['CLUSTER_BACKUP_TEST_SCREENSHOTS'] === 'all';
@@ -57,7 +57,7 @@ if ('afterEach' in globalThis) {
   });
 }
 
-/** Opens a window of a VS Code with the packaged extension on a folder of its own, as a person would. */
+/** Opens a VS Code window with the packaged extension on a new folder. */
 export async function openWorkbench(options: WorkbenchOptions = {}): Promise<Workbench> {
   const folder = await temporaryFolder('e2e');
   const undo: (() => Promise<void>)[] = [folder.remove];
@@ -100,7 +100,7 @@ export async function openWorkbench(options: WorkbenchOptions = {}): Promise<Wor
     const page = await context.newPage();
     page.setDefaultTimeout(PATIENCE);
     await page.goto(server.folderUrl(workspace));
-    // Commands of extensions are known once the connection to their host stands.
+    // Extension commands are available once the extension host is connected.
     await page.locator('.statusbar [id="status.host"]').first().waitFor();
     shown = new Workbench(page, server, folder.path, workspace, { settings, settingsFile, undo });
     return shown;
@@ -121,7 +121,7 @@ export class Workbench extends Views {
   constructor(
     page: Page,
     readonly server: ServedVSCode,
-    /** A folder that goes away with the window; `home` in it is the extension's home folder. */
+    /** A folder that is deleted with the window. Its `home` is the extension's home folder. */
     readonly folder: string,
     /** The folder that is open. */
     readonly workspace: string,
@@ -130,7 +130,7 @@ export class Workbench extends Views {
     super(page);
   }
 
-  /** Ends the window, its server, and all their files. */
+  /** Closes the window, stops its server and deletes their files. */
   async close(): Promise<void> {
     shown = undefined;
     for (const step of this.inner.undo.splice(0).reverse()) await step();
@@ -142,10 +142,10 @@ export class Workbench extends Views {
     await this.offered(title).click();
   }
 
-  /** Opens a file of the workspace in the editor that is its default. */
+  /** Opens a workspace file in its default editor. */
   async openFile(name: string): Promise<void> {
     const found = this.offered(name);
-    // A search does not see a file that is written a moment later.
+    // A search does not find a file that is written after it started, so retry.
     const search = async () => {
       await this.#openPalette('Control+p', name);
       const isFound = await found.waitFor({ timeout: 10_000 }).then(
@@ -159,7 +159,7 @@ export class Workbench extends Views {
     await found.click();
   }
 
-  /** The same of a file that the extension has an editor for: a window that has just opened may not know it yet. */
+  /** Opens a file in the extension's editor. Retries, because a new window may not have registered that editor yet. */
   async openBackupFile(name: string): Promise<void> {
     const shown = this.page.locator('iframe.webview.ready:visible').first();
     await waitFor(
@@ -203,7 +203,7 @@ export class Workbench extends Views {
       .contentFrame();
   }
 
-  /** Changes settings of the running window and waits until it goes by them. */
+  /** Changes settings of the running window, and waits until they take effect. */
   async changeSettings(
     settings: Record<string, unknown>,
     isTaken: () => Promise<boolean>,
@@ -225,14 +225,14 @@ export class Workbench extends Views {
     );
   }
 
-  /** Changes the colour theme and waits until the window wears it. */
+  /** Changes the color theme, and waits until it is applied. */
   async setTheme(theme: Theme): Promise<void> {
     const [name, kind] = themes[theme];
     const dressed = this.page.locator(`.monaco-workbench.${kind}`);
     await this.changeSettings({ 'workbench.colorTheme': name }, () => dressed.isVisible());
   }
 
-  /** Keeps a picture of the open page at a width of 300 px, if there is one. */
+  /** Saves a screenshot of the open page at a width of 300 px, if there is one. */
   async narrowScreenshot(name: string): Promise<void> {
     const frame = this.page.locator('iframe.webview.ready:visible').last();
     if ((await frame.count()) === 0) return;
@@ -243,7 +243,7 @@ export class Workbench extends Views {
     await frame.evaluate(({ style }) => (style.maxWidth = ''));
   }
 
-  /** Keeps a picture of the window in test-output/screenshots. */
+  /** Saves a screenshot of the window in test-output/screenshots. */
   async screenshot(name: string): Promise<string> {
     const folder = join(repositoryRoot, 'test-output', 'screenshots');
     await mkdir(folder, { recursive: true });

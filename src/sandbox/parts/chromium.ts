@@ -13,7 +13,7 @@ const names = [
 ];
 const places = ['/Applications/Google Chrome.app/Contents/MacOS/Google Chrome'];
 
-/** Arguments under which Chromium runs without a screen, as root, and without calling home. */
+/** Arguments that let Chromium run without a screen, as root, and without background network requests. */
 export const chromiumArguments: readonly string[] = [
   '--no-sandbox',
   '--disable-gpu',
@@ -24,7 +24,7 @@ export const chromiumArguments: readonly string[] = [
   '--disable-sync',
 ];
 
-/** Gives the path of a Chromium or Chrome, installing Debian's where there is none. */
+/** Returns the path of Chromium or Chrome. Installs Debian's if there is none. */
 export async function ensureChromium(log: Log = silent): Promise<string> {
   for (const name of names) {
     const found = findOnPath(name);

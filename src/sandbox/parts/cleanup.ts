@@ -2,7 +2,7 @@ import { spawnSync, type ChildProcess } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 
-/** What must not outlive this process. */
+/** A process or folder that must not outlive this process. */
 export type Leftover = { child: ChildProcess } | { folder: string };
 
 const leftovers = new Set<Leftover>();
@@ -12,7 +12,9 @@ let ending = false;
 
 const isWindows = process.platform === 'win32';
 
-/** Signals the child's whole group: it was started as the leader of one. Windows has none, and ends a process with its children. */
+/**
+ * Signals the process group that the child leads. Windows has no groups, so the child's process tree is killed instead.
+ */
 export function signalGroup(child: ChildProcess, signal: NodeJS.Signals): void {
   if (child.pid === undefined) return;
   if (isWindows) {
@@ -22,11 +24,13 @@ export function signalGroup(child: ChildProcess, signal: NodeJS.Signals): void {
   try {
     process.kill(-child.pid, signal);
   } catch {
-    // The group is gone already.
+    // The group has already exited.
   }
 }
 
-/** Sees to it that the leftover is gone when this process ends, however it ends. The function returned forgets it, and removes a folder. */
+/**
+ * Removes the leftover when this process exits. The returned function unregisters it, and deletes it if it is a folder.
+ */
 export function atEnd(leftover: Leftover): () => Promise<void> {
   watch();
   leftovers.add(leftover);
@@ -38,7 +42,7 @@ export function atEnd(leftover: Leftover): () => Promise<void> {
   };
 }
 
-/** Runs `end` before the process exits on a signal, so that parts stop in good order. */
+/** Runs `end` before the process exits on a signal, so that programs stop gracefully. */
 export function onSignal(end: () => Promise<void>): void {
   watch();
   enders.push(end);
@@ -47,7 +51,7 @@ export function onSignal(end: () => Promise<void>): void {
 function watch(): void {
   if (watching) return;
   watching = true;
-  // 'exit' allows no waiting: children get the hard signal, folders go at once.
+  // An 'exit' handler can't wait, so children get SIGKILL and folders are deleted synchronously.
   process.once('exit', removeLeftovers);
   for (const [signal, number] of [
     ['SIGINT', 2],
@@ -71,7 +75,7 @@ function removeLeftovers(): void {
     try {
       rmSync(leftover.folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
     } catch {
-      // A temporary folder left over is no reason to end in an error.
+      // A leftover temporary folder is no reason to fail.
     }
   }
 }

@@ -9,35 +9,38 @@ import { MissingPart } from './missing';
 import { findOnPath, plainEnvironment, run, startProcess } from './processes';
 import { waitFor } from './wait';
 
-/** Which server, and the Node it runs on: also read by what installs it. */
+/** The versions of the server and its Node.js. editor.mjs reads the same file. */
 const { codeServer: codeServerVersion, node: nodeMajor } = JSON.parse(
   readFileSync(join(repositoryRoot, 'src', 'sandbox', 'editor.json'), 'utf8'),
 ) as { codeServer: string; node: number };
 
 /** An installed VS Code server. */
 export interface VSCodeHost {
-  /** The Node it runs on. */
+  /** The path of the Node.js that runs the server. */
   node: string;
-  /** Its own folder, with `out/server-main.js`. */
+  /** The installation folder, which contains `out/server-main.js`. */
   folder: string;
 }
 
 export interface ServeOptions {
-  /** Where it keeps settings, extensions and state. */
+  /** The folder for settings, extensions and state. */
   dataDir: string;
-  /** Left out: a free one. */
+  /** Default: a free port. */
   port?: number;
-  /** A process in whose network it runs; left out: this machine's. A port there is none of this machine's. */
+  /**
+   * The ID of a process in whose network namespace the server runs. Its port is then not reachable from this machine's
+   * network.
+   */
   network?: number;
-  /** Lets a page run tests in the extension host; modal dialogs are refused then. */
+  /** Lets a page run tests in the extension host. Modal dialogs are then refused. */
   smokeTestDriver?: boolean;
   /** Trusts every folder; without it a folder starts in Restricted Mode. */
   disableTrust?: boolean;
-  /** Needed from whoever opens the page; without it any local user may. */
+  /** The token needed to open the page. Without one, any local user can open it. */
   connectionToken?: string;
-  /** A packaged extension that is installed first, or several. */
+  /** Packaged extensions to install first. */
   extension?: string | readonly string[];
-  /** Leaves out the extensions that come with the editor, and asks no shell for variables. */
+  /** Omits the built-in extensions, and does not read variables from a login shell. */
   bare?: boolean;
   env?: NodeJS.ProcessEnv;
   log?: Log;
@@ -48,14 +51,14 @@ export interface ServedVSCode {
   /** The server's origin, e.g. `http://127.0.0.1:20000`. */
   readonly origin: string;
   readonly dataDir: string;
-  /** The address that opens a folder; further parameters as the workbench takes them. */
+  /** Returns the URL that opens a folder, with further query parameters for the workbench. */
   readonly folderUrl: (folder: string, parameters?: Record<string, string>) => string;
   readonly output: () => string;
   readonly ended: () => boolean;
   readonly stop: () => Promise<void>;
 }
 
-/** The user's settings for a window with nothing in it but what is tried on. */
+/** User settings for a window that shows only what is being tested. */
 export const bareSettings: Readonly<Record<string, unknown>> = {
   'workbench.startupEditor': 'none',
   'workbench.tips.enabled': false,
@@ -72,7 +75,7 @@ export const bareSettings: Readonly<Record<string, unknown>> = {
 
 let inThisProcess: Promise<VSCodeHost> | undefined;
 
-/** Installs the VS Code server into the cache folder where it is not there yet. */
+/** Installs the VS Code server into the cache folder if it is missing. */
 export function ensureCodeServer(log: Log = silent): Promise<VSCodeHost> {
   inThisProcess ??= install(log);
   inThisProcess.catch(() => (inThisProcess = undefined));
@@ -113,7 +116,7 @@ async function installInto(folder: string, log: Log): Promise<void> {
   if (findOnPath('npm') === undefined) {
     throw new MissingPart('npm', 'Install npm so that it is on PATH.');
   }
-  // Two native modules are compiled on the spot.
+  // Two native modules are compiled during the installation.
   await ensureDebianPackage('g++', 'g++', log);
   await ensureDebianPackage('make', 'make', log);
   await ensureDebianPackage('python3', 'python3', log);
@@ -155,7 +158,7 @@ export async function serveVSCode(options: ServeOptions): Promise<ServedVSCode> 
       ...(options.bare
         ? ['--builtin-extensions-dir', noExtensions, '--force-disable-user-env']
         : []),
-      // Windows that open meanwhile wait for it.
+      // Windows that open in the meantime wait for the installation.
       ...[options.extension ?? []].flat().flatMap((one) => ['--install-extension', one]),
       ...(options.extension === undefined ? [] : ['--start-server']),
     ],

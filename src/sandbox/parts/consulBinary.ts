@@ -12,7 +12,7 @@ const suite = 'bullseye';
 
 let inThisProcess: Promise<string> | undefined;
 
-/** Gives the path of a Consul program: the one on PATH, else Debian's, unpacked into the cache folder. */
+/** Returns the path of Consul: the one on PATH, or else Debian's, unpacked into the cache folder. */
 export function ensureConsul(log: Log = silent): Promise<string> {
   inThisProcess ??= find(log);
   inThisProcess.catch(() => (inThisProcess = undefined));

@@ -5,16 +5,15 @@ import { MissingPart } from './missing';
 import { findOnPath, run, startProcess } from './processes';
 import { waitFor } from './wait';
 
-/** A tag that stays what it is. */
+/** A fixed version, not `latest`. */
 const image = 'hashicorp/consul:1.20';
 /** The image may have to be pulled first. */
 const startTimeoutMs = 300_000;
 
 /**
- * Starts Consul from its image on the Docker engine that the person uses, for a try-out on systems without the
- * package.
+ * Starts Consul in a container on the user's Docker engine, for `npm start` on systems without the package.
  *
- * @throws MissingPart where there is no engine, or it can't have the image
+ * @throws MissingPart if there is no engine, or the image does not run
  */
 export async function startConsulContainer(
   log: Log = silent,

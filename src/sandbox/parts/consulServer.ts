@@ -10,12 +10,12 @@ import { type RunningProcess, run, startProcess } from './processes';
 import { waitFor } from './wait';
 
 export interface ConsulOptions {
-  /** How many servers form the cluster; one when left out. */
+  /** The number of servers. Default: 1. */
   servers?: number;
   datacenter?: string;
-  /** Turns ACLs on, deny by default, with this token allowed everything. */
+  /** Enables ACLs with default deny and this management token. */
   acl?: { masterToken: string };
-  /** Serves HTTPS only, and to clients with a certificate only. */
+  /** Serves only HTTPS, and requires client certificates. */
   tls?: boolean;
   /** Further settings, as in Consul's own configuration file. */
   config?: Record<string, unknown>;
@@ -33,9 +33,9 @@ export interface ConsulTls {
 
 export interface ConsulRequest {
   body?: string | Buffer;
-  /** Another token than the master token; an empty one for none. */
+  /** Default: the master token. An empty string sends no token. */
   token?: string;
-  /** Which server is asked; the first that runs when left out. */
+  /** The index of the server to ask. Default: the first running one. */
   server?: number;
 }
 
@@ -50,15 +50,15 @@ export interface RunningConsul {
   readonly folder: string;
   readonly masterToken: string | undefined;
   readonly tls: ConsulTls | undefined;
-  /** Process ids by server; undefined for a stopped one. */
+  /** The process ID of each server, or undefined if it is stopped. */
   readonly pids: () => (number | undefined)[];
   /** Sends a request as an operator, e.g. `request('PUT', '/v1/kv/a', { body: 'b' })`. */
   readonly request: (method: string, path: string, options?: ConsulRequest) => Promise<Reply>;
-  /** Which server leads; undefined when none does. */
+  /** Returns the index of the leader, or undefined if there is none. */
   readonly leader: () => Promise<number | undefined>;
-  /** Waits until a leader is there and writes are taken, and says which server it is. */
+  /** Waits until a leader accepts writes, and returns its index. */
   readonly waitForLeader: (timeoutMs?: number) => Promise<number>;
-  /** Waits until autopilot, which looks every two seconds, says the cluster is healthy or is not. */
+  /** Waits until autopilot, which checks every two seconds, reports this health. */
   readonly waitForHealth: (healthy: boolean, timeoutMs?: number) => Promise<void>;
   /** Stops one server without it leaving the cluster, as a crash would. */
   readonly stopServer: (index: number) => Promise<void>;
@@ -78,7 +78,7 @@ interface Ports {
 const startTimeoutMs = 60_000;
 const startAttempts = 3;
 
-/** Starts a Consul of our own on free ports of 127.0.0.1, ready to be written to. */
+/** Starts a private Consul on free ports of 127.0.0.1, and waits until it accepts writes. */
 export async function startConsul(options: ConsulOptions = {}): Promise<RunningConsul> {
   const log = options.log ?? silent;
   const program = await ensureConsul(log);
@@ -91,7 +91,7 @@ export async function startConsul(options: ConsulOptions = {}): Promise<RunningC
       return consul;
     } catch (error) {
       await consul.stop();
-      // Somebody may have taken a port between the look and the start.
+      // Another process may have taken a port since it was found free.
       const taken = /address already in use/i.test(String(error));
       if (!taken || attempt === startAttempts) throw error;
     }
@@ -201,7 +201,7 @@ async function prepare(program: string, options: ConsulOptions): Promise<Running
             Healthy: boolean;
             Servers: unknown;
           };
-          // No servers: it has not looked yet.
+          // Without servers, autopilot has not run its first check yet.
           return health.Servers !== null && health.Healthy === healthy ? true : undefined;
         },
         { timeoutMs },

@@ -10,9 +10,9 @@ import { plainEnvironment, run } from './processes';
 
 const suite = 'bookworm';
 const packages = ['postgresql', 'mariadb-server'];
-/** Large, and needed by neither server: a compiler for queries, Perl, translations. */
+/** Large packages that neither server needs: a query compiler, Perl, translations. */
 const unneeded = /^(libllvm|libz3|perl|libperl|locales|libc-l10n|gcc|mariadb-plugin|galera|rsync)/;
-/** What is left out of the image: it would be copied into each engine. */
+/** Paths omitted from the image, because the image is copied into each engine. */
 const excluded = [
   ...['dev', 'proc', 'sys', 'debootstrap', 'var/cache', 'var/lib/apt'].map((path) => `${path}/*`),
   ...['doc', 'man', 'info', 'locale', 'i18n', 'lintian'].map((name) => `usr/share/${name}/*`),
@@ -20,7 +20,7 @@ const excluded = [
   ...['usr/bin/mariadb-[bcdpsuw]*', 'usr/bin/mariadb-import'],
 ];
 
-/** Unpacks the packages that debootstrap has fetched: a real installation takes four times as long. */
+/** Unpacks the packages that debootstrap downloaded. A real installation takes four times as long. */
 const UNPACK = `
 for file in "$@"; do
   dpkg-deb --fsys-tarfile "$file" | tar -x --keep-directory-symlink -C "$root"
@@ -66,7 +66,7 @@ async function fetchDatabases(log: Log): Promise<string> {
 async function makeImage(folder: string): Promise<void> {
   const root = join(folder, 'root');
   const env = { ...plainEnvironment(), root };
-  // What it mounts is gone with its namespace, however it ends.
+  // The namespace makes debootstrap's mounts disappear, however it exits.
   await run(
     'unshare',
     [

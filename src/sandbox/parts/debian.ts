@@ -6,15 +6,16 @@ import { findOnPath, plainEnvironment, run } from './processes';
 
 let queue: Promise<unknown> = Promise.resolve();
 
-/** Whether this is Debian, or made from it, with its package tool at hand. */
+/** Whether this is Debian or a derivative, with apt-get. */
 export async function isDebian(): Promise<boolean> {
   const release = await readFile('/etc/os-release', 'utf8').catch(() => '');
   return /^ID(_LIKE)?=.*debian/m.test(release) && findOnPath('apt-get') !== undefined;
 }
 
 /**
- * Gives the path of `program`, installing the Debian package that holds it where it is not on PATH.
- * Throws `MissingPart` where that can't be done.
+ * Returns the path of `program`, and installs its Debian package if it is not on PATH.
+ *
+ * @throws MissingPart if the package can't be installed
  */
 export async function ensureDebianPackage(
   packageName: string,
@@ -23,7 +24,7 @@ export async function ensureDebianPackage(
 ): Promise<string> {
   const found = locate(program);
   if (found !== undefined) return found;
-  // One after the other: the package tool holds a lock.
+  // Installations run one at a time, because apt takes a lock.
   const turn = queue.then(() => install(packageName, program, log));
   queue = turn.catch(() => undefined);
   return turn;

@@ -5,11 +5,11 @@ import { plainEnvironment, run } from './processes';
 const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
 
 /**
- * Unpacks packages of another Debian release than this machine's into `folder`/root. Nothing is installed, and the
- * machine's own package sources stay as they are.
+ * Unpacks packages of another Debian release into `folder`/root. Installs nothing, and does not change the machine's
+ * package sources.
  *
  * @param suite name of the release, such as `bullseye`
- * @returns the folder that stands for `/`
+ * @returns the root folder of the unpacked files
  */
 export async function unpackFromSuite(
   suite: string,
@@ -26,7 +26,7 @@ export async function unpackFromSuite(
     ['Dir::Etc::sourceparts', '-'],
     ['Dir::State::Lists', join(folder, 'lists')],
     ['Dir::Cache', join(folder, 'cache')],
-    // The folder belongs to whoever runs this, not to the package tool's own user.
+    // The folder belongs to the current user, so apt's own user can't write to it.
     ['APT::Sandbox::User', 'root'],
   ].flatMap(([name, value]) => ['-o', `${name ?? ''}=${value ?? ''}`]);
   await run('apt-get', ['-q', ...own, 'update'], { env });
@@ -40,7 +40,7 @@ export async function unpackFromSuite(
   return root;
 }
 
-/** The machine says where its packages come from; a mirror close by is quicker than a fixed one. */
+/** Returns the Debian mirror that this machine uses, as a nearby mirror is faster than a fixed one. */
 export async function mirror(): Promise<string> {
   const targets = await run(
     'apt-get',

@@ -6,7 +6,7 @@ import { cacheFolder, makeOnce, removeFolder } from './folders';
 import type { Log } from './log';
 import { MissingPart } from './missing';
 
-/** Gives the path of Docker Compose 2, which Debian 12 does not have: it is fetched from the newest Debian. */
+/** Returns the path of Docker Compose 2. Debian 12 does not have it, so it is downloaded from the newest Debian. */
 export async function ensureCompose(log: Log): Promise<string> {
   if (!(await isDebian())) {
     throw new MissingPart(

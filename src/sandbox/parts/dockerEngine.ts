@@ -16,78 +16,78 @@ import { type RunningProcess, run, startProcess } from './processes';
 import { waitFor } from './wait';
 
 export interface EngineOptions {
-  /** The node's name in a swarm; left out: a random one. */
+  /** The node's name in a swarm. Default: a random name. */
   hostname?: string;
-  /**
-   * Also listens on a port of 127.0.0.1: `plain` as it is, `tls` only for who shows a certificate
-   * of the engine's own authority.
-   */
+  /** Also listens on a port of 127.0.0.1. `tls` requires a client certificate from the engine's own CA. */
   tcp?: 'plain' | 'tls';
-  /** Further names in the TLS certificate, such as `DNS:engine.test`; 127.0.0.1, localhost and its own are in it. */
+  /**
+   * Further names for the TLS certificate, such as `DNS:engine.test`. It always has 127.0.0.1, localhost and the
+   * engine's own name.
+   */
   tlsNames?: readonly string[];
-  /** Left out: `overlay2` where the temporary folder's file system can carry it, else `vfs`. */
+  /** Default: `overlay2` if the temporary folder's file system supports it, or else `vfs`. */
   storageDriver?: 'overlay2' | 'vfs';
-  /** Left out: the one that CLUSTER_BACKUP_TEST_ENGINE names, else the one of this machine. */
+  /** Default: CLUSTER_BACKUP_TEST_ENGINE, or else the installed release. */
   release?: EngineRelease;
   /** Further arguments of dockerd. */
   args?: readonly string[];
   log?: Log;
 }
 
-/** A Docker engine of our own: nothing of this machine's network, engines or mounts is touched. */
+/** A private Docker engine, isolated from this machine's network, engines and mounts. */
 export interface RunningEngine {
   /** Path of its unix socket. */
   readonly socket: string;
   /** `unix://` and the socket's path. */
   readonly host: string;
-  /** Where other engines of this process reach it; this process itself does not. */
+  /** The IP address for other engines of this process. This process itself can't reach it. */
   readonly address: string;
   readonly hostname: string;
   readonly dataRoot: string;
-  /** A folder that goes away with the engine. */
+  /** A folder that is deleted with the engine. */
   readonly folder: string;
   /** Path of dockerd. */
   readonly program: string;
   /** Path of the docker command line. */
   readonly cli: string;
   readonly version: () => string;
-  /** The port of 127.0.0.1 it listens on, when asked to. */
+  /** The port on 127.0.0.1, if the `tcp` option is set. */
   readonly port: number | undefined;
   readonly tls: EngineCertificates | undefined;
-  /** dockerd's process, while it runs. */
+  /** Returns the process ID of dockerd, if it is running. */
   readonly pid: () => number | undefined;
-  /** The machine it runs on, to start further programs beside it. */
+  /** The engine's namespaces, for starting other programs in them. */
   readonly node: LabNode;
-  /** What dockerd printed last. */
+  /** Returns the latest output of dockerd. */
   readonly output: () => string;
-  /** Ends dockerd as a crash would. Its containers run on until it starts again. */
+  /** Kills dockerd, as in a crash. Its containers keep running until it starts again. */
   readonly kill: () => Promise<void>;
-  /** Ends dockerd and its containers in good order. */
+  /** Stops dockerd and its containers gracefully. */
   readonly stopDaemon: () => Promise<void>;
   /** Starts dockerd again on the same data. */
   readonly startDaemon: () => Promise<void>;
-  /** Stops dockerd where it is, as an engine that hangs; it goes on with `false`. */
+  /** Suspends dockerd to simulate a hang. `false` resumes it. */
   readonly freeze: (frozen: boolean) => void;
-  /** Pulls its network cable, or puts it back. */
+  /** Connects or disconnects the engine's network. */
   readonly setCable: (up: boolean) => Promise<void>;
-  /** Runs the docker command line against it and gives what that printed. */
+  /** Runs the docker command line against this engine, and returns its output. */
   readonly docker: (...args: string[]) => Promise<string>;
   /** Makes an image with a shell, tar and the like. */
   readonly importBusybox: (name: string) => Promise<void>;
   /** Makes an image with nothing in it. */
   readonly importEmpty: (name: string) => Promise<void>;
-  /** Ends everything in it and removes all it left. */
+  /** Stops all processes of the engine and deletes its files. */
   readonly stop: () => Promise<void>;
 }
 
 const startTimeoutMs = 120_000;
 let swept: Promise<void> | undefined;
 
-/** Starts a private dockerd, ready to be asked. Needs Linux and root. */
+/** Starts a private dockerd and waits until it responds. Needs Linux and root. */
 export async function startEngine(options: EngineOptions = {}): Promise<RunningEngine> {
   const log = options.log ?? silent;
   const programs = await ensureEnginePrograms(options.release ?? chosenRelease(), log);
-  // What another process left and can't be removed yet is none of this one's affair: the next one tries again.
+  // Failing to remove another process's leftovers is no error: the next process tries again.
   await (swept ??= sweepLeftovers().catch((error: unknown) => log(`Left over: ${String(error)}`)));
   const folder = await temporaryFolder('engine');
   await markOwner(folder.path);
@@ -120,7 +120,7 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
       '--cgroup-parent',
       `/${cgroupOf(folder.path)}`,
     ],
-    // Nobody outside of the lab comes in or goes out, and the rules for it are a third of the start.
+    // No traffic enters or leaves the lab network, and setting up the rules takes a third of the start time.
     ...['--userland-proxy=false', '--iptables=false', '--shutdown-timeout', '3'],
     ...(tls ? tlsArguments(tls) : []),
     ...(options.args ?? []),
@@ -136,12 +136,12 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
       env: { PATH: process.env['PATH'], HOME: config, DOCKER_CONFIG: config },
     });
 
-  /** Asks it without a program in between. */
+  /** Sends a request directly to the engine's socket. */
   const ask = async (method: string, path: string, body?: Buffer): Promise<string> => {
     const options = { socketPath: socket, method, timeout: 60_000, ...(body && { body }) };
     const answer = await httpRequest(`http://engine${path}`, options);
     const text = answer.body.toString();
-    // What goes wrong after the first words of an answer stands in it.
+    // An error that occurs after the response has started is reported in its body.
     if (answer.status < 300 && !text.includes('"errorDetail"')) return text;
     throw new Error(`${method} ${path}: ${answer.status} ${text}`);
   };
@@ -188,7 +188,8 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
     docker,
     importBusybox: async (name) => {
       const image = await makeBusyboxImage(name, folder.path, log);
-      // An engine may answer before it has read all, and end the connection: its own client bears that.
+      // An engine may respond and close the connection before it has read everything. Docker's own client tolerates
+      // that.
       await ask('POST', '/images/load?quiet=1', await readFile(image)).catch(() =>
         docker('load', '--input', image),
       );
@@ -199,7 +200,7 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
     stop: async () => {
       await Promise.all(forwarders.map((forwarder) => forwarder.stop('SIGKILL')));
       freeze(false);
-      // The node's first process takes dockerd, shims and containers with it, and their mounts.
+      // Stopping the node's first process also ends dockerd, the shims, the containers and their mounts.
       await node.stop();
       await daemon?.process.end;
       await lab.leave();
@@ -211,12 +212,12 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
   function freeze(frozen: boolean): void {
     const pid = engine.pid();
     if (daemon === undefined || pid === undefined) return;
-    // The program before it stops itself with it, and would not notice its end.
+    // The parent process (nsenter) suspends itself with dockerd, and would not notice its exit.
     for (const each of frozen ? [pid] : [daemon.process.pid, pid]) {
       try {
         process.kill(each, frozen ? 'SIGSTOP' : 'SIGCONT');
       } catch {
-        // It ended just now.
+        // The process has just exited.
       }
     }
   }
@@ -266,10 +267,10 @@ function tlsArguments(tls: EngineCertificates): string[] {
 
 const innerPort = 2376;
 
-/** Where the way into the node's network begins. */
+/** The unix socket that leads into the node's network. */
 const bridgeIn = (folder: string): string => join(folder, 'tcp.sock');
 
-// A port inside the node's network is not one of this machine: a unix socket leads from one into the other.
+// Forwards a local port into the node's network namespace through a unix socket.
 function forward(
   node: LabNode,
   folder: string,

@@ -49,14 +49,14 @@ async function writeParts(folder: string, busybox: string): Promise<void> {
     architecture: { arm64: 'arm64', x64: 'amd64' }[process.arch as string] ?? process.arch,
     os: 'linux',
     created: new Date().toISOString(),
-    // The first program of a container does not end by SIGTERM by itself: the engine would wait ten seconds each time.
+    // A container's first process ignores SIGTERM by default, so the engine would wait ten seconds each time.
     config: { Cmd: ['/bin/sh'], StopSignal: 'SIGKILL' },
     rootfs: { type: 'layers', diff_ids: [`sha256:${sum.digest('hex')}`] },
   };
   await writeFile(join(folder, 'config.json'), JSON.stringify(config));
 }
 
-/** Makes a tar with nothing in it: the end mark alone. */
+/** Makes an empty tar file, which has only the end marker. */
 export async function makeEmptyTar(workFolder: string): Promise<string> {
   const file = join(workFolder, 'empty.tar');
   await writeFile(file, Buffer.alloc(1024));

@@ -2,13 +2,13 @@ import { readFile } from 'node:fs/promises';
 import { type RunningProcess, run, startProcess } from './processes';
 import { waitFor } from './wait';
 
-/** A private network that engines of this process share; nothing of it is seen outside. */
+/** A private network shared by the engines of this process, and invisible from outside. */
 export interface Lab {
-  /** Gives the network namespace of `pid` an address in the lab and the name of its cable's end here. */
+  /** Connects the network namespace of `pid`. Returns its address and the name of its veth link (`cable`). */
   readonly plugIn: (pid: number) => Promise<{ address: string; cable: string }>;
-  /** Pulls a cable, or puts it back. */
+  /** Sets a link up or down. */
   readonly setCable: (cable: string, up: boolean) => Promise<void>;
-  /** To be called by each who asked for the lab; it ends with the last. */
+  /** Call this once for each `joinLabNetwork`. The last call removes the network. */
   readonly leave: () => Promise<void>;
 }
 
@@ -16,7 +16,9 @@ const network = '10.199.0';
 let inThisProcess: Promise<Lab> | undefined;
 let users = 0;
 
-/** The lab of this process. It lives in namespaces without names: they end with the process that holds them. */
+/**
+ * Returns the lab network of this process. Its namespaces are anonymous, so they end with the process that owns them.
+ */
 export function enterLab(): Promise<Lab> {
   users += 1;
   inThisProcess ??= makeLab();
@@ -75,7 +77,7 @@ export async function readiness(holder: RunningProcess, what: string): Promise<v
   });
 }
 
-/** The only child of a process that did nothing but start it; undefined when there is none. */
+/** Returns the only child of a wrapper process, or undefined if there is none. */
 export async function childOf(pid: number): Promise<number | undefined> {
   const children = await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8').catch(() => '');
   const first = children.trim().split(' ')[0];

@@ -6,23 +6,26 @@ import { exists, removeFolder } from './folders';
 const prefix = 'cluster-backup-engine-';
 const cgroups = '/sys/fs/cgroup';
 
-/** Says in an engine's folder which process it belongs to. */
+/** Records this process as the owner of an engine's folder. */
 export async function markOwner(folder: string): Promise<void> {
   await writeFile(join(folder, 'owner'), String(process.pid));
 }
 
-/** The control group under which an engine makes those of its containers. */
+/** The parent control group of an engine's containers. */
 export function cgroupOf(folder: string): string {
   return basename(folder);
 }
 
-/** Removes the folders and control groups of engines whose process was killed outright. Their processes, mounts and networks ended with it. */
+/**
+ * Removes the folders and control groups of engines whose owner was killed. Their processes, mounts and networks ended
+ * with the owner.
+ */
 export async function sweepLeftovers(): Promise<void> {
   for (const name of await readdir(tmpdir())) {
     if (!name.startsWith(prefix)) continue;
     const folder = join(tmpdir(), name);
     const owner = Number(await readFile(join(folder, 'owner'), 'utf8').catch(() => ''));
-    // Without an owner it is being made, or being removed, right now.
+    // A folder without an owner is being created or removed right now.
     if (owner > 0 && !(await exists(`/proc/${owner}`))) await removeFolder(folder);
   }
   for (const group of await groups()) {
@@ -37,7 +40,7 @@ export async function removeCgroups(folder: string): Promise<void> {
   }
 }
 
-// Version 1 has one tree for each controller, version 2 a single one.
+// Control groups v1 have one tree for each controller, v2 has a single tree.
 async function groups(): Promise<string[]> {
   const tops = await readdir(cgroups).catch(() => []);
   const found: string[] = [];
@@ -48,7 +51,7 @@ async function groups(): Promise<string[]> {
   return found;
 }
 
-// The files in a control group can't be removed; its folders can, from the inside out.
+// Only the folders of a control group can be removed, innermost first, not its files.
 async function removeGroup(group: string): Promise<void> {
   const entries = await readdir(group, { withFileTypes: true }).catch(() => []);
   for (const entry of entries) if (entry.isDirectory()) await removeGroup(join(group, entry.name));

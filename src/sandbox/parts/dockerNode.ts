@@ -6,12 +6,15 @@ import { exists } from './folders';
 import { type RunningProcess, run, startProcess } from './processes';
 import { waitFor } from './wait';
 
-/** A machine for one engine: namespaces of processes, network, mounts and host name of its own. */
+/** A simulated machine for one engine, with its own process, network, mount and host name namespaces. */
 export interface LabNode {
   readonly hostname: string;
-  /** Its first process, as this machine counts. All else in it ends with that one. */
+  /** The host's ID of the node's first process. All other processes in the node end with it. */
   readonly pid: number;
-  /** Starts a program in it. `pid` is the program's own; `env` is added to this process's. */
+  /**
+   * Starts a program in the node. The returned `pid` is the program's, not its wrapper's. `env` is added to this
+   * process's environment.
+   */
   readonly start: (
     program: string,
     args: readonly string[],
@@ -20,7 +23,7 @@ export interface LabNode {
   readonly stop: () => Promise<void>;
 }
 
-// The first process takes in orphans, as an init does; a host without control groups gets the newer kind.
+// The first process reaps orphans, like init. If the host has no control groups, v2 is mounted.
 const init = `
 hostname "$1"
 ip link set lo up
@@ -29,7 +32,7 @@ echo ready
 while :; do sleep 3600 & wait; done
 `;
 
-/** Makes a node. The kernel ends everything in it when this process ends, however it does. */
+/** Creates a node. The kernel kills all its processes when this process exits for any reason. */
 export async function makeNode(name: string | undefined): Promise<LabNode> {
   const hostname = name ?? `node-${randomBytes(3).toString('hex')}`;
   const holder = startProcess('unshare', [
@@ -46,7 +49,7 @@ export async function makeNode(name: string | undefined): Promise<LabNode> {
       const started = startProcess(
         'nsenter',
         ['-t', String(pid), '--net', '--uts', '--mount', '--pid', '--', program, ...args],
-        // A stop signal meant for the program must not end the one that only stands before it.
+        // A stop signal for the program must not end its wrapper process.
         { patienceMs: 20_000, env: { ...process.env, ...env } },
       );
       const own = await waitFor(`${program} to start`, () => childOf(started.pid), {
@@ -58,7 +61,7 @@ export async function makeNode(name: string | undefined): Promise<LabNode> {
     },
     stop: async () => {
       await holder.stop('SIGKILL');
-      // It is gone only when all that ran in it is.
+      // The first process exits only after all others in the node.
       await waitFor(
         'the namespaces of an engine to end',
         async () => !(await exists(`/proc/${pid}`)) || undefined,
@@ -68,7 +71,7 @@ export async function makeNode(name: string | undefined): Promise<LabNode> {
   };
 }
 
-/** Runs a program in a node to its end and gives what it printed. */
+/** Runs a program in a node and returns its output. */
 export function runInNode(node: LabNode, program: string, ...args: string[]): Promise<string> {
   return run('nsenter', [
     ...['-t', String(node.pid), '--net', '--uts', '--mount', '--pid', '--', program, ...args],

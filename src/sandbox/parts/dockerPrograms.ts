@@ -10,15 +10,14 @@ import { findOnPath } from './processes';
 /** Which engine: the one of this machine's Debian (20.10 in Debian 12), or the newest that Debian has (28.5). */
 export type EngineRelease = 'installed' | 'newest';
 
-/** What an engine consists of. */
 export interface EnginePrograms {
   dockerd: string;
   cli: string;
-  /** Folders in which dockerd finds the programs that it starts itself. */
+  /** The PATH for the programs that dockerd starts. */
   path: string;
 }
 
-/** The one that CLUSTER_BACKUP_TEST_ENGINE names: `newest`, or nothing. */
+/** Returns the release that CLUSTER_BACKUP_TEST_ENGINE selects. */
 export function chosenRelease(): EngineRelease {
   const name = process.env['CLUSTER_BACKUP_TEST_ENGINE'] ?? '';
   if (name === '' || name === 'installed') return 'installed';
@@ -28,7 +27,7 @@ export function chosenRelease(): EngineRelease {
 
 let newest: Promise<string> | undefined;
 
-/** Gives the programs of an engine, fetching what is missing. Needs Linux and root. */
+/** Returns the programs of an engine, and downloads missing ones. Needs Linux and root. */
 export async function ensureEnginePrograms(
   release: EngineRelease,
   log: Log,
@@ -48,14 +47,14 @@ export async function ensureEnginePrograms(
 
 async function ensureInstalled(path: string, log: Log): Promise<EnginePrograms> {
   const dockerd = await ensureDebianPackage('docker.io', 'dockerd', log);
-  // The one that came with dockerd, before another on PATH.
+  // Prefer the client that came with dockerd to another one on PATH.
   const cli = findOnPath('docker', '/usr/bin') ?? findOnPath('docker');
   if (cli === undefined) throw new MissingPart('docker', "Install Docker's command line.");
   return { dockerd, cli, path };
 }
 
 async function ensureNewest(path: string, log: Log): Promise<EnginePrograms> {
-  // That of the newest Debian wants a newer libc than this machine may have.
+  // The runc of the newest Debian needs a newer libc than this machine may have.
   await ensureDebianPackage('runc', 'runc', log);
   newest ??= fetchNewest(log);
   newest.catch(() => (newest = undefined));
@@ -78,7 +77,7 @@ async function fetchNewest(log: Log): Promise<string> {
       const root = await unpackFromSuite('sid', ['docker.io', 'docker-cli', 'containerd'], work);
       for (const place of ['usr/bin', 'usr/sbin']) {
         for (const entry of await readdir(join(root, place), { withFileTypes: true })) {
-          // Links lead to other packages.
+          // Symbolic links point into other packages.
           if (!entry.isFile()) continue;
           await copyFile(join(root, place, entry.name), join(folder, entry.name));
         }

@@ -14,11 +14,11 @@ const PORT = 5000;
 
 /** A registry for images, which only the engines of this process reach. */
 export interface RunningRegistry {
-  /** First part of the names of its images: `10.199.0.1:5000`. */
+  /** The prefix of its image names, such as `10.199.0.1:5000`. */
   readonly address: string;
-  /** Arguments of an engine that uses it: it has no certificate. */
+  /** The dockerd arguments needed to use this registry, which has no certificate. */
   readonly trusted: readonly string[];
-  /** Ends it and deletes its images. */
+  /** Stops the registry and deletes its images. */
   readonly stop: () => Promise<void>;
 }
 
@@ -53,7 +53,10 @@ export async function startRegistry(log: Log = silent): Promise<RunningRegistry>
   }
 }
 
-/** Gives the path of Debian's docker-registry. It is unpacked, as its package would start one on this machine. */
+/**
+ * Returns the path of Debian's docker-registry. The package is only unpacked, because installing it would start a
+ * registry.
+ */
 async function ensureRegistry(log: Log): Promise<string> {
   if (!(await isDebian())) {
     throw new MissingPart('docker-registry', 'The registry for tests is fetched from Debian only.');

@@ -1,7 +1,7 @@
 import { type EngineOptions, type RunningEngine, startEngine } from './dockerEngine';
 import { waitFor } from './wait';
 
-/** A swarm whose first engine began it; the others have joined. */
+/** A swarm that was initialized on its first engine. */
 export interface RunningSwarm {
   readonly engines: readonly RunningEngine[];
   readonly managers: readonly RunningEngine[];
@@ -67,7 +67,7 @@ export async function startSwarm(count: number, options: SwarmOptions = {}): Pro
   }
 }
 
-/** Joins a swarm. An engine answers with an error after 20 seconds and goes on all the same, as it says. */
+/** Joins a swarm. After 20 seconds an engine reports an error, but continues to join in the background. */
 async function join(engine: RunningEngine, token: string, address: string): Promise<void> {
   await engine
     .docker('swarm', 'join', '--token', token, `${address}:2377`)

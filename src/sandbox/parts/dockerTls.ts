@@ -4,19 +4,22 @@ import { ensureDebianPackage } from './debian';
 import type { Log } from './log';
 import { run } from './processes';
 
-/** Certificates as Docker's clients want them: a folder with `ca.pem`, `cert.pem` and `key.pem`. */
+/** Certificates in the layout of Docker's clients: a folder with `ca.pem`, `cert.pem` and `key.pem`. */
 export interface EngineCertificates {
   folder: string;
   caFile: string;
   certFile: string;
   keyFile: string;
-  /** An authority that signed nothing here. */
+  /** An unrelated CA that signed none of these certificates. */
   otherCaFile: string;
-  /** What the engine itself uses. */
+  /** The engine's own certificate. */
   server: { certFile: string; keyFile: string };
 }
 
-/** Makes an authority, a server's and a client's certificate with openssl. `names` are the server's, such as `IP:127.0.0.1`. */
+/**
+ * Creates a CA, a server certificate and a client certificate with openssl. `names` are the server's, such as
+ * `IP:127.0.0.1`.
+ */
 export async function makeEngineCertificates(
   parent: string,
   names: readonly string[],

@@ -4,15 +4,14 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { atEnd } from './cleanup';
 
-/** The checkout's top folder; this file runs as out/src/sandbox/parts/folders.js. */
+/** The checkout's top folder, computed from this file's location under out/. */
 export const repositoryRoot = resolve(__dirname, '..', '..', '..', '..');
 
-/** Where fetched parts are kept between runs. */
+/** The folder that keeps downloaded programs between runs. */
 export function cacheFolder(): string {
   return resolve(process.env['CLUSTER_BACKUP_CACHE'] ?? join(repositoryRoot, '.cache'));
 }
 
-/** Whether the path exists, whatever it is. */
 export async function exists(path: string): Promise<boolean> {
   return stat(path).then(
     () => true,
@@ -20,7 +19,7 @@ export async function exists(path: string): Promise<boolean> {
   );
 }
 
-/** Makes a folder under the system's temporary folder; it goes away with the process at the latest. */
+/** Creates a temporary folder that is deleted when the process exits, at the latest. */
 export async function temporaryFolder(
   name: string,
 ): Promise<{ path: string; remove: () => Promise<void> }> {
@@ -29,9 +28,8 @@ export async function temporaryFolder(
 }
 
 /**
- * Gives the folder `target`, making it with `fill` where it is not there yet. `fill` works in a
- * folder beside it that is renamed when done, so a folder that exists is complete, and two
- * processes at once do no harm: the second to finish drops its own.
+ * Returns the folder `target`, and creates it with `fill` if it is missing. `fill` works in a draft folder that is then
+ * renamed, so an existing folder is always complete. If two processes race, the second discards its draft.
  */
 export async function makeOnce(
   target: string,
@@ -53,7 +51,7 @@ export async function makeOnce(
   return target;
 }
 
-/** Removes a folder that a process just stopped may still be writing its last files to. */
+/** Removes a folder, with retries because a process that was just stopped may still write to it. */
 export async function removeFolder(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 });
 }

@@ -1,7 +1,7 @@
 import { ensureDebianPackage } from './debian';
 import { type Log, silent } from './log';
 
-/** Gives the path of GnuPG, installing it where that can be done. */
+/** Returns the path of GnuPG, and installs it if necessary. */
 export function ensureGpg(log: Log = silent): Promise<string> {
   return ensureDebianPackage('gnupg', 'gpg', log);
 }

@@ -1,14 +1,13 @@
 import { request as plainRequest, type IncomingHttpHeaders } from 'node:http';
 import { request as tlsRequest, type RequestOptions } from 'node:https';
 
-/** What a small request of the sandbox or a test gets back. */
 export interface Reply {
   status: number;
   headers: IncomingHttpHeaders;
   body: Buffer;
 }
 
-/** Sends one request over a connection of its own and reads the whole reply. */
+/** Sends one request over a new connection and reads the whole response. */
 export function httpRequest(
   url: string,
   options: RequestOptions & { body?: string | Buffer } = {},

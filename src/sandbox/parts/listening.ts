@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises';
 
-/** State of a TCP socket that listens, as Linux counts them. */
+/** The state of a listening socket in /proc/net/tcp. */
 const LISTENING = '0A';
-/** Flag of a unix socket that takes connections. */
+/** The flag of a unix socket that accepts connections. */
 const ACCEPTS = 0x10000;
 
 /**
- * Whether a program listens on a TCP port. The kernel is asked: a connection would be seen at the other end. Linux only.
+ * Whether a program listens on a TCP port. Reads /proc, because the program would notice a test connection. Linux only.
  *
- * @param network lives in the network that is meant; left out: this process
+ * @param network the ID of a process in the network namespace to check. Default: this process
  */
 export async function listensOnPort(port: number, network?: number): Promise<boolean> {
   const hex = port.toString(16).toUpperCase().padStart(4, '0');
@@ -17,7 +17,7 @@ export async function listensOnPort(port: number, network?: number): Promise<boo
   );
 }
 
-/** As `listensOnPort`, for the path of a unix socket: its file is there a moment before it listens. */
+/** Like `listensOnPort`, for a unix socket. Its file exists shortly before it listens. */
 export async function listensAtPath(path: string, network?: number): Promise<boolean> {
   return (await table('unix', network)).some(
     ([, , , flags, , , , at]) => at === path && (parseInt(flags ?? '0', 16) & ACCEPTS) !== 0,

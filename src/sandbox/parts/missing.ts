@@ -1,4 +1,4 @@
-/** A part that can neither be found nor installed here. It is never a reason to skip in silence. */
+/** A program that can neither be found nor installed. Tests fail with this error instead of being skipped. */
 export class MissingPart extends Error {
   override readonly name = 'MissingPart';
 

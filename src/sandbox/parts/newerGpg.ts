@@ -7,14 +7,14 @@ import { type Log, silent } from './log';
 import { MissingPart } from './missing';
 import { findOnPath } from './processes';
 
-/** GnuPG 2.4 and Sequoia, as programs to start. */
+/** The paths of GnuPG 2.4 and Sequoia. */
 export interface NewerGpg {
   gpg: string;
   sq: string;
 }
 
 const suite = 'trixie';
-/** With all that they load: this machine's libraries are older. */
+/** Includes all their libraries, because this machine's are older. */
 const packages = [
   ...['gpg', 'gpg-agent', 'sq', 'libc6', 'libgcc-s1', 'libassuan9', 'libbz2-1.0', 'libgcrypt20'],
   ...['libgmp10', 'libgpg-error0', 'libhogweed6t64', 'libnettle8t64', 'libnpth0t64'],
@@ -23,7 +23,7 @@ const packages = [
 
 let inThisProcess: Promise<NewerGpg> | undefined;
 
-/** Gives the programs of a newer Debian, unpacked into the cache folder; they run on an older one too. */
+/** Returns the programs of a newer Debian, unpacked into the cache folder. They also run on an older Debian. */
 export function ensureNewerGpg(log: Log = silent): Promise<NewerGpg> {
   inThisProcess ??= find(log);
   inThisProcess.catch(() => (inThisProcess = undefined));
@@ -52,7 +52,9 @@ async function find(log: Log): Promise<NewerGpg> {
   return programs;
 }
 
-/** Starts a program with the libraries, and the loader, of its own release; gpg with its own agent. */
+/**
+ * Writes a script that starts a program with the libraries and loader of its own release, and gpg with its own agent.
+ */
 async function writeStarter(folder: string, program: string): Promise<void> {
   const path = join(folder, program);
   const agent = program === 'gpg' ? '--agent-program "$here/gpg-agent" ' : '';

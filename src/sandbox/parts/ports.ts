@@ -2,12 +2,12 @@ import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 
-// Below the range the system hands out by itself, so no outgoing connection sits on them.
+// Below the ephemeral range, so that no outgoing connection uses these ports.
 const lowest = 20_000;
 const highest = 31_000;
 const given = new Set<number>();
 
-/** Finds ports of 127.0.0.1 that are free for TCP and UDP and that this process gave to nobody yet. */
+/** Finds ports of 127.0.0.1 that are free for TCP and UDP, and that this process has not returned before. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) {
@@ -19,7 +19,6 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** One free port. */
 export async function freePort(): Promise<number> {
   const [port] = await freePorts(1);
   if (port === undefined) throw new Error('No free port');

@@ -3,7 +3,7 @@ import { accessSync, constants, statSync } from 'node:fs';
 import { once } from 'node:events';
 import { delimiter, join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
-// On Windows it finds batch files, such as npm's, and quotes what they get.
+// On Windows, cross-spawn finds batch files such as npm's, and quotes their arguments.
 import spawn from 'cross-spawn';
 import { defined } from '../../core/defined';
 import { atEnd, signalGroup } from './cleanup';
@@ -11,13 +11,13 @@ import { atEnd, signalGroup } from './cleanup';
 /** A program that runs in the background until it is stopped. */
 export interface RunningProcess {
   readonly pid: number;
-  /** What it printed last, for error messages. */
+  /** Returns the latest output, for error messages. */
   readonly output: () => string;
   /** Whether it has ended, by itself or by `stop`. */
   readonly ended: () => boolean;
   /** Resolves when it ends. */
   readonly end: Promise<void>;
-  /** Asks it to end, then makes it. */
+  /** Sends the signal, and SIGKILL if the process does not exit in time. */
   readonly stop: (signal?: NodeJS.Signals) => Promise<void>;
 }
 
@@ -25,7 +25,7 @@ export interface StartOptions {
   cwd?: string;
   env?: NodeJS.ProcessEnv;
   onLine?: (line: string) => void;
-  /** How long `stop` waits for a good end. */
+  /** How long `stop` waits before it sends SIGKILL. */
   patienceMs?: number;
 }
 
@@ -43,7 +43,7 @@ export function findOnPath(name: string, path = process.env['PATH'] ?? ''): stri
         accessSync(file, constants.X_OK);
         if (statSync(file).isFile()) return file;
       } catch {
-        // Not here.
+        // Not in this folder.
       }
     }
   }
@@ -78,7 +78,7 @@ export function startProcess(
   const end = new Promise<void>((resolve) => {
     const done = (): void => {
       ended = true;
-      // Children of its own go with it.
+      // Kill its children too.
       signalGroup(child, 'SIGKILL');
       void forget();
       resolve();
@@ -99,14 +99,14 @@ export function startProcess(
   return { pid: child.pid ?? -1, output: () => text, ended: () => ended, end, stop };
 }
 
-// The kernel ends the program even when this process is killed outright, where it can be asked to.
+// Uses setpriv, if available, so that the kernel kills the program even when this process gets SIGKILL.
 function tiedToThisProcess(program: string, args: readonly string[]): [string, string[]] {
   const setpriv = process.platform === 'linux' ? findOnPath('setpriv') : undefined;
   if (setpriv === undefined) return [program, [...args]];
   return [setpriv, ['--pdeathsig', 'KILL', '--', program, ...args]];
 }
 
-/** Runs a program to its end and gives what it printed on stdout; a failure throws with all it said. */
+/** Runs a program and returns its stdout. If it fails, the error includes its output. */
 export async function run(
   program: string,
   args: readonly string[],
@@ -140,7 +140,10 @@ export async function run(
   return out;
 }
 
-/** This process's environment without what npm adds for a script: a nested npm would take it as its own. */
+/**
+ * Returns this process's environment without the variables that npm sets for a script. A nested npm would mistake them
+ * for its own settings.
+ */
 export function plainEnvironment(): NodeJS.ProcessEnv {
   const inherited =
     /^(npm_(package|lifecycle)_|npm_config_(local_prefix|prefix|global_prefix)$|npm_(command|execpath|node_execpath)$|INIT_CWD$|VSCODE_|ELECTRON_RUN_AS_NODE$|NODE_OPTIONS$)/;

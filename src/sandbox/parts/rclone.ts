@@ -7,9 +7,9 @@ import { type Log, silent } from './log';
 import { MissingPart } from './missing';
 
 /**
- * Gives the folder with the `rclone` of a Debian release, whatever this machine has.
+ * Returns the folder with the `rclone` of a Debian release, regardless of the installed version.
  *
- * @param suite `bullseye` has the oldest one, 1.53, and `sid` the newest
+ * @param suite `bullseye` has the oldest version, 1.53, and `sid` the newest
  */
 export async function ensureRcloneOf(
   suite: 'bullseye' | 'sid',
@@ -22,7 +22,7 @@ export async function ensureRcloneOf(
     return await makeOnce(join(cacheFolder(), `rclone-${suite}`), async (draft) => {
       log(`Fetching the rclone of Debian ${suite}`);
       const work = join(draft, 'apt');
-      // By its release: else it is the version that is installed.
+      // Without the release name, apt would select the installed version.
       const root = await unpackFromSuite(suite, [`rclone/${suite}`], work);
       await copyFile(join(root, 'usr', 'bin', 'rclone'), join(draft, 'rclone'));
       await removeFolder(work);

@@ -8,7 +8,7 @@ import { waitFor } from './wait';
 
 /** A TCP port of this machine's network, or of the network that a process lives in. */
 export interface RelayEnd {
-  /** Left out: this machine's own. */
+  /** The ID of a process in the network namespace. Default: this machine's network. */
   network?: number | undefined;
   /** Default: 127.0.0.1. */
   address?: string;
@@ -16,9 +16,9 @@ export interface RelayEnd {
 }
 
 /**
- * Leads connections to `from` on to `to`, also from one network into another.
+ * Forwards connections from `from` to `to`, also between network namespaces.
  *
- * @param folder takes a socket; it has to outlive the relay
+ * @param folder for a unix socket. It must outlive the relay
  */
 export async function startRelay(
   folder: string,
@@ -29,7 +29,7 @@ export async function startRelay(
   await ensureDebianPackage('socat', 'socat', log);
   const listen = `TCP-LISTEN:${from.port},bind=${from.address ?? '127.0.0.1'},reuseaddr,fork`;
   const connect = `TCP:${to.address ?? '127.0.0.1'}:${to.port}`;
-  // A port of one network is none of the other: a unix socket leads from one into the other.
+  // A unix socket connects the two network namespaces.
   const socket = join(folder, `relay-${randomBytes(4).toString('hex')}.sock`);
   const parts = [
     socat(to.network, `UNIX-LISTEN:${socket},fork`, connect),

@@ -10,17 +10,17 @@ import { freePort } from './ports';
 import { plainEnvironment, startProcess } from './processes';
 import { waitFor } from './wait';
 
-/** OpenStack Swift, which speaks S3, on this machine. */
+/** A local OpenStack Swift with its S3 API. */
 export interface RunningS3 {
   readonly endpoint: string;
-  /** The one bucket there is. */
+  /** The only bucket. */
   readonly bucket: string;
-  /** Credentials that it takes, and nothing that would have a client look for others. */
+  /** Valid credentials, and settings that stop a client from looking for others. */
   readonly env: Readonly<Record<string, string>>;
   readonly stop: () => Promise<void>;
 }
 
-/** With the Python that they are made for, and the libraries that a small machine lacks. */
+/** Includes the matching Python, and the libraries that a minimal machine lacks. */
 const packages = [
   ...['python3.11-minimal', 'libpython3.11-minimal', 'libpython3.11-stdlib', 'python3-swift'],
   ...['python3-certifi', 'python3-cffi-backend', 'python3-charset-normalizer', 'python3-chardet'],
@@ -33,7 +33,7 @@ const packages = [
 
 let inThisProcess: Promise<string> | undefined;
 
-/** @returns the folder that stands for `/` to it */
+/** Returns the root folder of the unpacked packages. */
 function ensureSwift(log: Log): Promise<string> {
   inThisProcess ??= fetchSwift(log);
   inThisProcess.catch(() => (inThisProcess = undefined));

@@ -9,28 +9,28 @@ import { plainEnvironment, run, startProcess } from './processes';
 import { waitFor } from './wait';
 import { connect } from 'node:net';
 
-/** An OpenSSH server of our own, and a client's environment in which `ssh` knows its key and none of this user's. */
+/** A private OpenSSH server, with a client environment in which `ssh` uses only the test's keys. */
 export interface RunningSshServer {
   readonly port: number;
   readonly user: string;
-  /** File with the private key that lets in, also by SFTP. */
+  /** The private key file for logging in, also by SFTP. */
   readonly key: string;
   /** An environment whose `ssh` takes its configuration, keys and known hosts from here. */
   readonly env: NodeJS.ProcessEnv;
-  /** What the client trusts; a test may write it. */
+  /** The client's known_hosts file. A test may change it. */
   readonly knownHosts: string;
-  /** Makes another key for the server, as if somebody else answered. */
+  /** Replaces the host key, as if another server responded. */
   readonly changeHostKey: () => Promise<void>;
   readonly stop: () => Promise<void>;
 }
 
 export interface SshServerOptions {
-  /** Variables of whoever logs in, e.g. DOCKER_HOST. */
+  /** Environment variables of the remote session, such as DOCKER_HOST. */
   remoteEnv?: Readonly<Record<string, string>>;
   log?: Log;
 }
 
-/** Starts sshd on a free port of 127.0.0.1; only the key that it made lets in, as this process's user. */
+/** Starts sshd on a free port of 127.0.0.1. It accepts only the generated key, for the current user. */
 export async function startSshServer(options: SshServerOptions = {}): Promise<RunningSshServer> {
   const log = options.log ?? silent;
   const sshd = await ensureDebianPackage('openssh-server', 'sshd', log);
@@ -81,7 +81,7 @@ export async function startSshServer(options: SshServerOptions = {}): Promise<Ru
       ...[`UserKnownHostsFile ${known}`, 'GlobalKnownHostsFile /dev/null', ''],
     ].join('\n'),
   );
-  // ssh looks for its configuration in the home of the user, whatever HOME says.
+  // ssh reads its configuration from the user's real home folder, and ignores HOME.
   await mkdir(at('bin'));
   await writeFile(at('bin/ssh'), `#!/bin/sh\nexec ${ssh} -F ${at('config')} "$@"\n`);
   await chmod(at('bin/ssh'), 0o755);
@@ -111,7 +111,7 @@ function listens(port: number): Promise<true | undefined> {
       socket.destroy();
       resolve(true);
     });
-    // Also without an error, where it is let go of before a word was said.
+    // The connection may also close without an error before the server's greeting.
     socket.once('error', () => resolve(undefined)).once('close', () => resolve(undefined));
   });
 }

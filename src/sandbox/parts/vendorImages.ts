@@ -7,14 +7,14 @@ import { cacheFolder, makeOnce, removeFolder } from './folders';
 import { type Log, silent } from './log';
 import { MissingPart } from './missing';
 
-/** What the image of the databases lacks: Redis with its libraries, and the program for MariaDB's dumps. */
+/** Additions to the database image: Redis with its libraries, and MariaDB's dump program. */
 const packages = [
   ...['redis-server', 'redis-tools', 'libjemalloc2', 'liblzf1', 'libatomic1', 'mariadb-client'],
 ];
 
 /**
- * How the vendors' images start: with their folders, sockets and variables, and a password that counts for PostgreSQL only
- * over the network (docker-library/postgres and MariaDB/mariadb-docker, docker-entrypoint.sh).
+ * Start scripts that imitate the vendors' images: the same folders, sockets and variables, and a PostgreSQL password
+ * that applies only over the network (docker-entrypoint.sh in docker-library/postgres and MariaDB/mariadb-docker).
  */
 const STARTS = {
   'postgres:17': `
@@ -51,9 +51,7 @@ exec redis-server --protected-mode no
 `,
 };
 
-/**
- * Makes images with the names of the vendors' ones, whose databases are Debian's: `postgres:17`, `mariadb:11` and `redis:8`.
- */
+/** Builds images named like the vendors' (`postgres:17`, `mariadb:11` and `redis:8`) from Debian's packages. */
 export async function importVendorImages(engine: RunningEngine, log: Log = silent): Promise<void> {
   await importDatabases(engine, 'databases:1', [], log);
   const tools = await fetchTools(log);

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /**
- * Asks again and again until `probe` gives something. A probe that throws has nothing yet.
+ * Polls `probe` until it returns a value. A probe that throws is retried.
  *
- * Throws when the time is up, with what the last probe threw, and when `giveUp` gives a reason.
+ * @throws on timeout, with the last probe's error, or when `giveUp` returns a reason
  */
 export async function waitFor<T>(
   what: string,
@@ -27,7 +27,7 @@ export async function waitFor<T>(
       const last = problem instanceof Error ? `: ${problem.message}` : '';
       throw new Error(`Waited ${options.timeoutMs} ms for ${what}${last}`, { cause: problem });
     }
-    // Asking may be work itself, as a program is: most of the time is left to what is waited for.
+    // A probe can be expensive, so most of the time is left to the program that is waited for.
     await sleep(Math.max(options.everyMs ?? 100, 2 * (Date.now() - asked)));
   }
 }

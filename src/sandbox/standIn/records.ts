@@ -1,8 +1,8 @@
-/** The few kinds of values that the stand-in's records are made of. */
+/** The value types that the mock's records use. */
 export type Value =
   null | boolean | number | string | Buffer | readonly Value[] | { readonly [name: string]: Value };
 
-/** Writes a value in the dialect of msgpack that Consul writes: text and bytes are both "raw". */
+/** Encodes a value in Consul's dialect of msgpack, where text and bytes are both "raw". */
 export function encode(value: Value): Buffer {
   const parts: Buffer[] = [];
   write(value, parts);

@@ -3,7 +3,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
 import { type Value, RecordReader, encode } from './records';
 
-/** What the stand-in holds, and what its snapshots hold. */
+/** The data of the mock and of its snapshots. */
 export interface State {
   index: number;
   keys: Map<string, Buffer>;
@@ -47,7 +47,7 @@ export async function makeSnapshot(state: State): Promise<Buffer> {
   return gzipSync(Buffer.concat(chunks));
 }
 
-/** Checks a snapshot as Consul does before a restore, and reads what the stand-in can hold of it. */
+/** Verifies a snapshot as Consul does before a restore, and reads the records that the mock supports. */
 export async function readSnapshot(bytes: Buffer): Promise<State> {
   const members = await untar(unzip(bytes));
   for (const name of members.keys()) {

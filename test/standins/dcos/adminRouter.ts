@@ -12,7 +12,7 @@ export interface Reply {
   body: string;
 }
 
-/** What stands behind it. */
+/** The services behind Admin Router. */
 export interface Behind {
   settings: DcosSettings;
   version: string;
@@ -28,19 +28,19 @@ const BACKUP = '/system/v1/backup/v1';
 const MARATHON = '/service/marathon';
 const GATEWAY = [502, 503, 504];
 
-/** Admin Router: who may ask what, and pages of HTML where the answer is no or nobody is there to give one. */
+/** Mocks Admin Router: checks permissions, and responds with HTML pages if a request is denied or a service is down. */
 export function adminRouter(behind: Behind) {
   const { settings, variant, iam, service } = behind;
   let away = { requests: 0, until: 0, said: 0 };
 
-  /** A page of status 502, 503 or 504 in turn, while Marathon restarts. */
+  /** Returns a page with status 502, 503 or 504 in turn, while Marathon restarts. */
   const gatewayError = (): Reply | undefined => {
     if (away.requests <= 0 && Date.now() >= away.until) return undefined;
     away.requests--;
     return page(GATEWAY[away.said++ % GATEWAY.length] ?? 502);
   };
 
-  /** Undefined: let in. */
+  /** Returns the refusal, or undefined if the request is allowed. */
   const denied = async (
     headers: IncomingHttpHeaders,
     permission: Permission,
@@ -65,7 +65,7 @@ export function adminRouter(behind: Behind) {
       if (gone !== undefined) return gone;
     }
     if (method !== 'GET') {
-      // As a strict server: a body says how long it is and what it is.
+      // Like a strict server, requires a body's length and content type.
       if (headers['content-length'] === undefined) return page(411);
       if (!/^application\/json\b/.test(headers['content-type'] ?? '')) {
         return json(400, { errors: ['the content type must be application/json'] });

@@ -22,34 +22,34 @@ export class ServiceRefusal extends Error {
   }
 }
 
-/** A backup or a restore that goes on by itself. */
+/** A backup or restore that is running in the background. */
 interface Work {
   kind: DcosWork;
   begun: number;
   looks: number;
   fault: DcosWorkFault | undefined;
   limits: { looks: number; milliseconds: number };
-  /** Told once, with Marathon's part of it. */
+  /** Called once, with Marathon's status if the work failed. */
   end(failed: ComponentStatus | undefined): void;
 }
 
 interface Kept {
   metadata: BackupMetadata;
-  /** The master on whose disk it lies. */
+  /** The index of the master that stores the backup. */
   master: number;
-  /** What Marathon held then. */
+  /** Marathon's groups at the time of the backup. */
   groups: MarathonGroup;
   work: Work | undefined;
 }
 
-/** What the backup service needs of the rest. */
+/** The backup service's dependencies. */
 export interface Surroundings {
   settings: DcosSettings;
   version: string;
   masters: number;
   groups(): MarathonGroup;
   setGroups(groups: MarathonGroup): void;
-  /** Marathon restarts now. */
+  /** Starts a simulated restart of Marathon. */
   restarts(): void;
 }
 
@@ -57,7 +57,7 @@ export interface Surroundings {
 export class BackupService {
   backupFault: DcosWorkFault | undefined;
   restoreFault: DcosWorkFault | undefined;
-  /** What does not end yet, however long it has taken. */
+  /** Work of this kind does not finish while this is set. */
   held: DcosWork | undefined;
   readonly broken: string[] = [];
   readonly #kept: Kept[] = [];
@@ -65,7 +65,7 @@ export class BackupService {
 
   constructor(private readonly around: Surroundings) {}
 
-  /** Answers what was asked below `/system/v1/backup/v1`; undefined: an empty answer. */
+  /** Handles a request below `/system/v1/backup/v1`. Undefined means an empty response. */
   answer(method: string, url: URL, body: string): unknown {
     const { master } = this.around.settings;
     const here = master === 'alternating' ? this.#asked++ % this.around.masters : master;
@@ -90,13 +90,13 @@ export class BackupService {
     }
   }
 
-  /** An empty list has no member at all. */
+  /** Wraps a response in `backup_info`, as in the vendor's test. An empty list has no such member. */
   #formed(value: unknown): unknown {
     if (this.around.settings.answers === 'described') return value;
     return Array.isArray(value) && value.length === 0 ? {} : { backup_info: value };
   }
 
-  /** One thing at a time. */
+  /** Only one backup or restore can run at a time. */
   #mustBeFree(): void {
     const { answers } = this.around.settings;
     if (answers === 'tested' && this.#kept.some(({ work }) => work !== undefined)) {
@@ -126,7 +126,7 @@ export class BackupService {
     return found.map(({ metadata }) => structuredClone(metadata));
   }
 
-  /** Each look at it may be the one at which its work is over. */
+  /** Counts a poll, and finishes the work if it has had enough polls and time. */
   #look(kept: Kept): void {
     const { work } = kept;
     if (work === undefined || work.fault?.kind === 'stuck' || work.kind === this.held) return;
@@ -179,7 +179,7 @@ export class BackupService {
       restore.component_status = { marathon: failed ?? { status: 'STATUS_READY' } };
       const status = failed === undefined ? 'STATUS_READY' : 'STATUS_ERROR';
       if (form === 'array') restore.status = status;
-      // Without `restores` and without a word of its own nobody would learn why.
+      // Without `restores`, only the backup's own status can show the reason.
       if (ownStatus === 'tells') metadata.component_status = { ...restore.component_status };
       own(status);
       if (failed === undefined) this.around.setGroups(structuredClone(groups));

@@ -1,100 +1,100 @@
-/** What can be set before it starts and, where `readonly` does not say otherwise, at any time after. Times in milliseconds. */
+/** Settings of the mock. They can also be changed while it runs. Times are in milliseconds. */
 export interface DcosSettings {
-  /** How long a backup takes: so many looks at it in the list, and so much time. Default: 2 looks, no time. */
+  /** How long a backup takes, as a number of polls of the list and a minimum time. Default: 2 polls, no time. */
   backup: { looks: number; milliseconds: number };
-  /** How long a restore takes. Default: as a backup. */
+  /** How long a restore takes. Default: the same as a backup. */
   restore: { looks: number; milliseconds: number };
   /**
-   * Once a backup or a restore was asked for, Marathon restarts: so many questions, and those within so much time, are
-   * answered by pages of status 502, 503 and 504. Default: none. `service`: so are those to the backup service.
+   * Marathon restarts after a backup or restore is requested. This many requests, and all within this time, get status
+   * 502, 503 or 504. With `service`, requests to the backup service do too. Default: none.
    */
   away: { requests: number; milliseconds: number; service: boolean };
   /**
-   * Form of the answers: as the vendor's test of 1.10 expects them, in a member `backup_info`, or as its description has
-   * them. Default: `tested`.
+   * The response format: `tested` wraps it in `backup_info`, as the vendor's test of 1.10 expects, and `described`
+   * follows the API description. Default: `tested`.
    */
   answers: 'tested' | 'described';
   /** Form of the member `restores`, which the description does not declare. Default: `array`, as in the test. */
   restores: 'object' | 'array' | 'none';
-  /** Whether a backup's own status stays READY while it is restored, or tells of it. Default: `staysReady`. */
+  /** Whether a backup's own status stays READY during a restore, or shows the restore. Default: `staysReady`. */
   ownStatus: 'staysReady' | 'tells';
-  /** Seconds for which a token holds that is given from now on. Default: 5 days. */
+  /** The lifetime of new tokens. Default: 5 days. */
   tokenSeconds: number;
   /**
-   * Which of the masters answers the backup service: backups lie with the one that made them. `alternating`: each
-   * question goes to the next one. Default: 0.
+   * The master that handles requests to the backup service. Each master has only its own backups. `alternating` uses
+   * the next master for each request. Default: 0.
    */
   master: number | 'alternating';
-  /** What Marathon says it is deploying. Default: nothing. */
+  /** The deployments that Marathon reports. Default: none. */
   deployments: { id: string; affectedApps: string[]; affectedPods: string[] }[];
-  /** Marathon adds all it can to what it tells, asked or not. Default: false. */
+  /** Marathon embeds all optional fields, even if they were not requested. Default: false. */
   tellsAll: boolean;
 }
 
 export interface DcosStandInOptions extends Partial<DcosSettings> {
   /** HTTPS with a certificate of a CA of its own. Default: plain HTTP. */
   tls?: boolean;
-  /** As `dcos-version.json` says it. Default: 2.1.0. */
+  /** The version in `dcos-version.json`. Default: 2.1.0. */
   version?: string;
   /** Default: enterprise. An open one has no backup service. */
   variant?: 'enterprise' | 'open';
   /** How many masters there are behind the address. Default: 1. */
   masters?: number;
-  /** What Marathon holds. Default: two groups of apps and a pod. */
+  /** Marathon's groups. Default: two groups of apps and a pod. */
   groups?: MarathonGroup;
-  /** For `npm start`: some content, backups of different states, work that takes a while. */
+  /** For `npm start`: adds sample backups in different states, and slows operations down. */
   tryOut?: boolean;
 }
 
-/** What goes wrong, from now on. */
+/** A fault to inject into responses. */
 export type DcosFault =
-  /** Answers by itself. */
+  /** Sends this response without handling the request. */
   | { kind: 'answer'; status: number; body?: string; headers?: Record<string, string> }
   /** A page of HTML, as of a proxy. */
   | { kind: 'html'; status: number }
-  /** 429, with `Retry-After` in seconds or, as a `Date`, as an HTTP date; nothing is done. */
+  /** Status 429 without handling the request. `Retry-After` is in seconds, or an HTTP date for a `Date`. */
   | { kind: 'limited'; retryAfter: number | Date }
-  /** Breaks the connection: before anything is done, once it is done and before the answer, or in the middle of it. */
+  /** Breaks the connection before the request is handled, after it is handled, or in the middle of the response. */
   | { kind: 'cut'; when: 'before' | 'after' | 'inBody' }
-  /** Does it, and answers so many milliseconds later. */
+  /** Handles the request and delays the response. */
   | { kind: 'slow'; milliseconds: number }
-  /** Tokens given so far are not known any more; the question gets its 401. */
+  /** Revokes all tokens, so the request gets status 401. */
   | { kind: 'tokensRunOut' };
 
-/** What goes on by itself once it was asked for. */
+/** An operation that runs in the background. */
 export type DcosWork = 'backup' | 'restore';
 
-/** What becomes of what is begun from now on. */
+/** A fault for operations that start from now on. */
 export type DcosWorkFault =
-  /** Ends in `STATUS_ERROR`; the reason stands beside Marathon's status. */
+  /** Ends in `STATUS_ERROR`, with the reason in Marathon's component status. */
   | { kind: 'fails'; reason: string }
   /** Its status never changes. */
   | { kind: 'stuck' };
 
 export interface FaultRule {
-  /** Of the line `GET /system/v1/backup/v1/list?prefix=a`; all when left out. */
+  /** Matches the request line, such as `GET /system/v1/backup/v1/list?prefix=a`. Default: all requests. */
   line?: RegExp;
-  /** How often; always when left out. */
+  /** Default: always. */
   times?: number;
-  /** So many that fit go well first. */
+  /** The number of matching requests that succeed first. */
   after?: number;
 }
 
-/** What was asked. Passwords and tokens are not in it. */
+/** A recorded request, without passwords and tokens. */
 export interface DcosRequest {
   method: string;
   /** With its query. */
   path: string;
-  /** How it said who it is. */
+  /** How the request was authenticated. */
   auth: 'token' | 'bearer' | 'cookie' | 'none';
-  /** As it came; of a login, only the `uid`. */
+  /** The body as received. For a login, only the `uid`. */
   body: string;
   headers: Readonly<Record<string, string | string[] | undefined>>;
 }
 
 export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
 
-/** As a person wrote it: without what Marathon adds. */
+/** A group as a user defines it, without the fields that Marathon adds. */
 export interface MarathonGroup {
   id: string;
   groups?: MarathonGroup[];
@@ -108,7 +108,7 @@ export interface ComponentStatus {
   [more: string]: string;
 }
 
-/** A backup as the service tells it: `BackupMetadata`, and the undeclared `restores`. */
+/** A backup as the service reports it, including the undeclared `restores`. */
 export interface BackupMetadata {
   id: string;
   dcos_version: string;
@@ -127,9 +127,9 @@ export interface RestoreMetadata {
 
 export interface DcosStandIn {
   readonly address: string;
-  /** Of its CA; the same as at `/ca/dcos-ca.crt`. Only with `tls`. */
+  /** The CA's certificate, also served at `/ca/dcos-ca.crt`. Only with `tls`. */
   readonly caFile: string;
-  /** Of an authority that signed nothing here. Only with `tls`. */
+  /** The certificate of an unrelated CA. Only with `tls`. */
   readonly otherCaFile: string;
   /** A superuser. */
   readonly admin: { user: string; password: string };
@@ -141,25 +141,24 @@ export interface DcosStandIn {
   readonly service: { id: string; privateKey: string };
   readonly settings: DcosSettings;
   readonly requests: readonly DcosRequest[];
-  /** Everything kept, whichever master keeps it, as the service would tell it now; no look is counted. */
+  /** The backups of all masters. Reading this does not count as a poll. */
   readonly backups: readonly BackupMetadata[];
-  /** What broke a shape: of a reply. */
+  /** Responses that did not match their schema. */
   readonly broken: readonly string[];
-  /** What Marathon holds. Set it anew, or change it where it is. */
+  /** Marathon's groups. Tests may replace or modify them. */
   groups: MarathonGroup;
-  /** Several may hold at once: the first that fits counts. Undefined ends them all. */
+  /** Adds a fault. The first matching fault applies. Undefined removes all faults. */
   spoil(fault: DcosFault | undefined, rule?: FaultRule): void;
   spoilBackups(fault: DcosWorkFault | undefined): void;
   spoilRestores(fault: DcosWorkFault | undefined): void;
-  /** What is begun of that kind goes on, and may end only when it is held no longer. */
+  /** Keeps operations of this kind from finishing. Undefined releases them. */
   hold(kind: DcosWork | undefined): void;
-  /** Puts a backup there, of Marathon's present state. @returns its id */
+  /** Adds a backup of Marathon's current state, and returns its ID. */
   keep(label: string, more?: Partial<BackupMetadata>, master?: number): string;
-  /** Nothing is kept any more, and nothing was asked. */
+  /** Deletes all backups and recorded requests. */
   clear(): void;
-  /** A token as a login would give it. */
+  /** Returns a token, as a login would. */
   token(user: string, seconds?: number): Promise<string>;
-  /** Tokens given so far are not known any more. */
   revokeTokens(): void;
   close(): Promise<void>;
 }

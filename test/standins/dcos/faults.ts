@@ -2,7 +2,7 @@ import type { Reply } from './adminRouter';
 import type { DcosFault, FaultRule } from './contract';
 import { page } from './pages';
 
-/** What goes wrong, and for whom. */
+/** The injected faults, and the requests that they apply to. */
 export class Faults {
   #faults: { fault: DcosFault; line: RegExp; left: number; before: number }[] = [];
 
@@ -11,7 +11,7 @@ export class Faults {
     else this.#faults.push({ fault, line, left: times, before: after });
   }
 
-  /** The first that fits. */
+  /** Returns the first matching fault, and counts its use. */
   of(line: string): DcosFault | undefined {
     for (const one of this.#faults) {
       if (one.left <= 0 || !one.line.test(line)) continue;
@@ -25,7 +25,7 @@ export class Faults {
     return undefined;
   }
 
-  /** What a fault answers by itself. */
+  /** Returns the response of a fault that replaces the real one. */
   reply(fault: DcosFault | undefined): Reply | undefined {
     if (fault?.kind === 'answer') {
       const { status, body = '', headers = {} } = fault;

@@ -12,7 +12,7 @@ interface Account {
   id: string;
   password?: string;
   publicKey?: KeyObject;
-  /** `superuser`: all there are. */
+  /** `superuser` has all permissions. */
   may: 'superuser' | readonly Permission[];
 }
 
@@ -21,9 +21,9 @@ const loginSchema = z.union([
   z.strictObject({ uid: z.string(), token: z.string() }),
 ]);
 
-/** Who there is, what they may, and the tokens given to them: JWTs, signed here (RS256). */
+/** Accounts, permissions and tokens. Tokens are JWTs signed with RS256. */
 export class Iam {
-  /** Tokens given so far, by the id in them. */
+  /** The IDs of the issued tokens. */
   readonly #given = new Set<string>();
 
   private constructor(
@@ -44,7 +44,7 @@ export class Iam {
     return new Iam(accounts, own, pem);
   }
 
-  /** The body of a login, as JSON. Undefined where it is refused. */
+  /** Returns a token for the JSON body of a login, or undefined if the login is refused. */
   async logIn(body: string, seconds: number): Promise<string | undefined> {
     const asked = loginSchema.safeParse(parsed(body));
     if (!asked.success) return undefined;
@@ -69,7 +69,7 @@ export class Iam {
     this.#given.clear();
   }
 
-  /** Whose request it is; undefined where no token holds. A header wins over a cookie. */
+  /** Returns the request's user, or undefined without a valid token. A header takes precedence over a cookie. */
   whoAsks(headers: IncomingHttpHeaders): Promise<string | undefined> {
     const { jti, uid } = verifyJwt(presented(headers).token ?? '', this.key.publicKey) ?? {};
     return Promise.resolve(this.#given.has(String(jti)) ? String(uid) : undefined);
@@ -81,7 +81,7 @@ export class Iam {
   }
 }
 
-/** How a request says who it is. */
+/** Returns the token of a request, and how it was sent. */
 export function presented(headers: IncomingHttpHeaders): {
   auth: DcosRequest['auth'];
   token?: string;

@@ -1,6 +1,6 @@
 import type { Json, MarathonGroup } from './contract';
 
-/** What Marathon holds when nothing else is said. */
+/** Marathon's default groups. */
 export const SAMPLE_GROUPS: MarathonGroup = {
   id: '/',
   dependencies: [],
@@ -43,10 +43,10 @@ export const SAMPLE_GROUPS: MarathonGroup = {
 };
 
 /**
- * The tree as `GET /v2/groups` tells it: with what Marathon adds, and only what was asked for (`embed`, after Marathon's
- * groups.raml).
+ * Builds the response of `GET /v2/groups`, with the fields that Marathon adds and those requested by `embed` (see
+ * Marathon's groups.raml).
  *
- * @param all it adds everything it can, asked or not
+ * @param all includes all optional fields, requested or not
  */
 export function toldGroups(group: MarathonGroup, embed: readonly string[], all: boolean): Json {
   const asked = (what: string) =>

@@ -1,7 +1,7 @@
 import { STATUS_CODES } from 'node:http';
 import type { Reply } from './adminRouter';
 
-/** A page of HTML, as Admin Router (nginx) answers with. */
+/** Returns an HTML error page like those of Admin Router (nginx). */
 export function page(status: number, headers: Record<string, string> = {}): Reply {
   const title = `${status} ${STATUS_CODES[status] ?? ''}`.trim();
   return {

@@ -22,7 +22,7 @@ const VIEWER = { user: 'viewer', password: 'only-looking' };
 const SERVICE = 'cluster-backup';
 const FIVE_DAYS = 5 * 24 * 3600;
 
-/** Starts a stateful stand-in of a DC/OS master, as far as backups go, on a port of 127.0.0.1. */
+/** Starts a stateful mock of a DC/OS master's backup features on a port of 127.0.0.1. */
 export async function startDcosStandIn(options: DcosStandInOptions = {}): Promise<DcosStandIn> {
   const { version = '2.1.0', variant = 'enterprise', masters = 1, tryOut = false } = options;
   const settings: DcosSettings = {
@@ -164,7 +164,6 @@ export async function startDcosStandIn(options: DcosStandInOptions = {}): Promis
   };
 }
 
-/** The settings among the options. */
 function known(options: DcosStandInOptions): Partial<DcosSettings> {
   const {
     tls: _tls,
@@ -183,7 +182,7 @@ function withTls<T>(tls: T | undefined): T {
   return tls;
 }
 
-/** Only who logged in. */
+/** Reduces the body of a login to its user. */
 function withoutSecrets(body: string): string {
   const { uid } = (parsed(body) ?? {}) as { uid?: unknown };
   return JSON.stringify({ uid });

@@ -1,9 +1,9 @@
 import * as z from 'zod';
 
 /*
- * What goes over the backup service's HTTP API, after the vendor's swagger (dcos-docs-site,
- * pages/mesosphere/dcos/2.1/api/backup-restore.yaml, the same from 1.10 to 2.2). The stand-in checks all it takes and
- * gives against it. `restores` is the one thing that the swagger does not declare.
+ * The schemas of the backup service's HTTP API, from the vendor's swagger (dcos-docs-site,
+ * pages/mesosphere/dcos/2.1/api/backup-restore.yaml, the same from 1.10 to 2.2). The mock validates all requests and
+ * responses against them. Only `restores` is not declared in the swagger.
  */
 
 const PATTERN = /^[A-Za-z0-9_][A-Za-z0-9_][A-Za-z0-9_.-]*$/;
@@ -35,7 +35,7 @@ export const backupMetadata = z.strictObject({
 });
 export const backupList = z.array(backupMetadata);
 
-/** Now, to the nanosecond: what this machine does not know of it is made up. */
+/** Formats a time with nanoseconds. `below` supplies the digits below a millisecond. */
 export function nanoseconds(now: Date, below: number): string {
   return now.toISOString().replace('Z', `${String(below % 1_000_000).padStart(6, '0')}Z`);
 }

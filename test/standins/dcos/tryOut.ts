@@ -5,14 +5,14 @@ import { nanoseconds } from './shapes';
 const SECONDS = 1000;
 const DAY = 24 * 3600 * SECONDS;
 
-/** A pace at which a person sees what goes on. */
+/** Slow enough for a user to watch the progress. */
 export const TRY_OUT: Partial<DcosSettings> = {
   backup: { looks: 0, milliseconds: 5 * SECONDS },
   restore: { looks: 0, milliseconds: 5 * SECONDS },
   away: { requests: 0, milliseconds: 2 * SECONDS, service: true },
 };
 
-/** Backups of different states: a sound one, one that was restored, one that failed. */
+/** Adds an intact backup, a restored one and a failed one. */
 export function fillForTryOut(service: BackupService): void {
   const before = (days: number) => ({
     timestamp: nanoseconds(new Date(Date.now() - days * DAY), 197_172),

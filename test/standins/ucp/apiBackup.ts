@@ -3,8 +3,9 @@ import type { Backup, BackupRequest } from './apiShapes';
 import { importUcp, PLAIN, SOCKET } from './image';
 
 /**
- * Makes a backup as the API does it: the product writes it to the manager's disk, as nobody:nogroup.
- * @throws `Error` with the words that become its `shortError`
+ * Creates a backup as the API does: UCP writes it to the manager's disk, as nobody:nogroup.
+ *
+ * @throws an error whose message becomes the backup's `shortError`
  */
 export async function backUpToDisk(
   engine: RunningEngine,
@@ -27,7 +28,7 @@ export async function backUpToDisk(
     });
 }
 
-/** The line that names the cause; the rest holds the command line, and with it the passphrase. */
+/** Extracts only the cause, because the rest contains the command line with the passphrase. */
 function cause(text: string): string {
   const [, quoted] = /level=fatal msg=("(?:[^"\\]|\\.)*")/.exec(text) ?? [];
   if (quoted !== undefined) return JSON.parse(quoted) as string;

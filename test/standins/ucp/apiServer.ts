@@ -12,60 +12,59 @@ import { silent } from '../../../src/sandbox/parts/log';
 import { backUpToDisk } from './apiBackup';
 import * as shapes from './apiShapes';
 
-/** What goes wrong, from now on. */
+/** A fault to inject into responses. */
 export type ApiFault =
-  /** Answers by itself. */
+  /** Sends this response without handling the request. */
   | { kind: 'answer'; status: number; body?: string; headers?: Record<string, string> }
   /** A page of HTML, as of a proxy or a login form. */
   | { kind: 'html'; status: number }
-  /** Breaks the connection: before anything is done, or once all is done and before the answer. */
+  /** Breaks the connection before or after the request is handled. */
   | { kind: 'cut'; when: 'before' | 'after' }
-  /** Answers so many milliseconds later. */
+  /** Delays the response. */
   | { kind: 'slow'; milliseconds: number }
-  /** Tokens given so far are not known any more. */
+  /** Revokes all tokens. */
   | { kind: 'tokenRunsOut' };
 
-/** What becomes of backups that are begun from now on. */
+/** A fault for backups that start from now on. */
 export type BackupFault =
   | { kind: 'fails'; shortError: string }
-  /** Stays `IN_PROGRESS` for ever. */
+  /** Never leaves `IN_PROGRESS`. */
   | { kind: 'stuck' };
 
 export interface ApiServerOptions {
-  /** For its certificates. */
+  /** The folder for its certificates. */
   folder: string;
   /** Default: 3.2.5. Before 3.2 there are no backups over HTTP. */
   version?: string;
-  /** A manager on which the stand-in is installed: backups are really made there. Without one a file is copied. */
+  /** A manager with the UCP mock installed, on which backups are created. Without one, a file is copied. */
   engine?: RunningEngine;
-  /** File that is put where a backup would be, without an engine. */
+  /** The file to copy as the backup if there is no engine. */
   content?: string;
-  /** What it calls the manager; default: the engine's host name. */
+  /** The manager's name in responses. Default: the engine's host name. */
   node?: string;
 }
 
 export interface UcpApiServer {
   readonly address: string;
   readonly caFile: string;
-  /** An authority that signed nothing here. */
+  /** The certificate of an unrelated CA. */
   readonly otherCaFile: string;
   /** Folder of an administrator's unpacked client bundle. */
   readonly bundle: string;
-  /** An administrator, and a user who is none. */
+  /** An administrator. `user` is an account without admin rights. */
   readonly admin: { user: string; password: string };
   readonly user: { user: string; password: string };
-  /** What was asked, in order: `POST /api/ucp/backup`, and the body as it came. */
+  /** The received requests in order, each with a line such as `POST /api/ucp/backup`. */
   readonly requests: readonly { line: string; body: string }[];
-  /** What it keeps. */
   readonly backups: shapes.Backup[];
-  /** What broke a shape: of a request that was let in, or of a reply. */
+  /** Accepted requests, and responses, that did not match their schema. */
   readonly broken: readonly string[];
-  /** @param times how often; always when left out */
+  /** Sets the fault. By default it applies to all requests, any number of times. */
   spoil(fault: ApiFault | undefined, rule?: { line?: RegExp; times?: number }): void;
   spoilBackups(fault: BackupFault | undefined): void;
-  /** Backups wait before their end until `true` comes. */
+  /** `true` keeps backups from finishing, and `false` releases them. */
   hold(held: boolean): void;
-  /** All that was begun is over. */
+  /** Resolves when all started backups have finished. */
   idle(): Promise<void>;
   close(): Promise<void>;
 }
@@ -79,7 +78,7 @@ class Refusal extends Error {
   }
 }
 
-/** Starts a stateful stand-in of the HTTP API of UCP 3.2 and newer, over HTTPS on a port of 127.0.0.1. */
+/** Starts a stateful mock of the HTTP API of UCP 3.2 and newer, over HTTPS on a port of 127.0.0.1. */
 export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServer> {
   const { version = '3.2.5', engine } = options;
   await mkdir(options.folder, { recursive: true });
@@ -111,7 +110,7 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
     rejectUnauthorized: false,
   });
   server.on('secureConnection', (socket: TLSSocket) => {
-    // A certificate of somebody else ends it; none at all is for those who log in.
+    // A foreign certificate ends the connection. Clients without a certificate can log in.
     if (!socket.authorized && socket.getPeerX509Certificate() !== undefined) socket.destroy();
   });
   server.on('request', (request: IncomingMessage, response: ServerResponse) => {
@@ -158,7 +157,7 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
     return fault.fault;
   }
 
-  /** Whose request it is, by token or client certificate. */
+  /** Returns the request's user, by token or client certificate. */
   function whoAsks(request: IncomingMessage): string {
     const { socket } = request;
     if (socket instanceof TLSSocket && socket.authorized) return admin.user;
@@ -268,7 +267,7 @@ export async function startUcpApi(options: ApiServerOptions): Promise<UcpApiServ
     if (wrong?.kind === 'stuck') await new Promise(() => undefined);
     if (wrong?.kind === 'fails') throw new Error(wrong.shortError);
     await held?.passed;
-    // A file of the same name is overwritten without a word.
+    // A file of the same name is silently overwritten.
     if (engine === undefined) {
       const folder = await stat(backup.backupPath).catch(() => undefined);
       if (folder?.isDirectory() !== true)

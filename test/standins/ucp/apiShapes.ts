@@ -1,11 +1,11 @@
 import * as z from 'zod';
 
 /*
- * What goes over the HTTP API of UCP from 3.2 on, as it is documented (docker/docs ee/admin/backup/back-up-ucp.md,
- * ee/ucp/user-access/cli.md). The stand-in checks all it takes and gives against it.
+ * The schemas of the HTTP API of UCP 3.2 and newer, as documented (docker/docs ee/admin/backup/back-up-ucp.md,
+ * ee/ucp/user-access/cli.md). The mock validates all requests and responses against them.
  */
 
-/** Go decodes names whatever their case. */
+/** Go decodes field names case-insensitively. */
 const anyCase = (value: unknown): unknown =>
   typeof value !== 'object' || value === null
     ? value

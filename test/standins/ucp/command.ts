@@ -4,7 +4,7 @@ import { buffer, text } from 'node:stream/consumers';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import { PLAIN, SOCKET } from './image';
 
-/** What a command of the stand-in gave. Small ones only: it is all in memory. */
+/** The result of a command of the mock. The whole output is kept in memory. */
 export interface UcpRun {
   code: number | null;
   out: Buffer;
@@ -12,16 +12,16 @@ export interface UcpRun {
 }
 
 export interface UcpRunOptions {
-  /** What it reads; left out: nothing. */
+  /** The standard input. Default: empty. */
   input?: Uint8Array;
-  /** Further arguments of `docker run`, in place of the mount of the socket when `bare`. */
+  /** Further arguments for `docker run`. With `bare`, they replace the socket's mount. */
   docker?: readonly string[];
   bare?: boolean;
   /** The container's name; left out: `ucp`, as in the documentation. */
   name?: string;
 }
 
-/** Runs a command of the stand-in as the documentation has it: `docker run --rm -i --name ucp … IMAGE ARGS`. */
+/** Runs a command of the mock as the vendor documents it: `docker run --rm -i --name ucp … IMAGE ARGS`. */
 export async function runUcp(
   engine: RunningEngine,
   image: string,
@@ -37,7 +37,7 @@ export async function runUcp(
     ],
     { env: { PATH: process.env['PATH'], HOME: engine.folder } },
   );
-  // It may end before it has read what it is given.
+  // The command may exit before it has read its input.
   child.stdin.on('error', () => undefined);
   child.stdin.end(options.input ?? new Uint8Array());
   const closed = once(child, 'close') as Promise<[number | null]>;

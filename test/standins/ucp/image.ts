@@ -9,24 +9,24 @@ import { silent } from '../../../src/sandbox/parts/log';
 import { run } from '../../../src/sandbox/parts/processes';
 import { ask } from '../../support/swarm/engineApi';
 
-/** What the stand-in can be told to do wrong; the scripts beside this file say what each does. */
+/** The faults that the mock can simulate. The shell scripts in this folder describe each one. */
 export const UCP_FAULTS = [
   ...['exit1HalfWay', 'hang', 'noise', 'cut', 'cutMessage', 'fatalButZero', 'noKey'],
   ...['notATar', 'uninstallNeverEnds', 'uninstallTooLong', 'restoreFailsHalfWay', 'unhealthy'],
 ] as const;
 export type UcpFault = (typeof UCP_FAULTS)[number];
 
-/** What the stand-in is installed with. */
+/** Options for installing the mock. */
 export interface UcpInstallation {
-  /** Bytes of one more file in `ucp-auth-store-data`; they cannot be compressed. */
+  /** The size of an extra, incompressible file in `ucp-auth-store-data`. */
   bytes?: number;
-  /** Files of tables; left out: enough for the vendor's rule of a sound backup. */
+  /** The number of table files. Default: enough to pass the vendor's check for a valid backup. */
   files?: number;
   /** Names of the controller's certificate besides `localhost`, 127.0.0.1, and the engine's name and address. */
   sans?: readonly string[];
 }
 
-/** Programs of the image, each with the Debian package that holds it. */
+/** The programs in the image, each with its Debian package. */
 const PROGRAMS = [
   ['busybox', 'busybox-static'],
   ['curl', 'curl'],
@@ -44,8 +44,9 @@ const FAULT_VOLUME = 'ucp-stand-in';
 let made: Promise<string> | undefined;
 
 /**
- * Makes the stand-in of the product's image of this version (`3.2.4`) known to an engine.
- * @returns its reference: `docker/ucp:<version>`, later `mirantis/ucp:<version>`
+ * Imports the mock UCP image of a version, such as `3.2.4`, into an engine.
+ *
+ * @returns the image reference: `docker/ucp:<version>`, or `mirantis/ucp:<version>` for later versions
  */
 export async function importUcp(engine: RunningEngine, version: string): Promise<string> {
   const [, minor = 0, patch = 0] = version.split('.').map(Number);
@@ -65,7 +66,7 @@ export async function importUcp(engine: RunningEngine, version: string): Promise
   return reference;
 }
 
-/** Installs the stand-in on an engine, which begins a swarm where it is in none. */
+/** Installs the mock on an engine, and initializes a swarm if necessary. */
 export async function installUcp(
   engine: RunningEngine,
   version: string,
@@ -87,8 +88,8 @@ export async function installUcp(
   );
 }
 
-// The product wants the engine's socket at the usual path. There only this machine's own engine could have one, which is
-// none of ours: the node gets a /run of its own, as it has mounts of its own.
+// UCP expects the engine's socket at the usual path. That path belongs to this machine's own engine, so the node gets a
+// private /run in its mount namespace.
 async function giveSocket(engine: RunningEngine): Promise<void> {
   await runInNode(
     engine.node,
@@ -101,15 +102,17 @@ async function giveSocket(engine: RunningEngine): Promise<void> {
   );
 }
 
-/** No log is kept and no network made, which costs an engine more than the run itself. */
+/** Arguments for `docker run` that skip the log and the network, which would take longer than the run itself. */
 export const PLAIN = ['--log-driver', 'none', '--network', 'host'] as const;
 
-/** How a container gets the engine's socket: arguments of `docker run`. */
+/** Arguments for `docker run` that mount the engine's socket. */
 export const SOCKET = ['-v', '/var/run/docker.sock:/var/run/docker.sock'] as const;
 
 /**
- * Switches a fault on, or with `undefined` off. It is read when a command starts, and by `unhealthy` at every request.
- * @param seconds how long `unhealthy` lasts from the start of the controller; left out: for ever
+ * Sets a fault, or clears it with `undefined`. Commands read it when they start, and `unhealthy` is read at every
+ * request.
+ *
+ * @param seconds how long `unhealthy` lasts after the controller starts. Default: no end
  */
 export async function setFault(
   engine: RunningEngine,
@@ -122,7 +125,7 @@ export async function setFault(
   await ask(engine.socket, 'POST', '/volumes/create', { Name: FAULT_VOLUME, Labels });
 }
 
-/** All containers of an engine, asked without a program in between. */
+/** Lists all containers of an engine through its API. */
 export async function containersOf(
   engine: RunningEngine,
 ): Promise<{ id: string; name: string; state: string }[]> {
@@ -145,7 +148,7 @@ export async function volumesOf(engine: RunningEngine): Promise<string[]> {
   return (Volumes ?? []).map(({ Name }) => Name);
 }
 
-/** Takes the product away, as a person may have done: its containers and volumes, whatever state they are in. */
+/** Force-removes UCP's containers and volumes, as a user might have done. */
 export async function removeUcp(engine: RunningEngine): Promise<void> {
   for (const { id, name } of await containersOf(engine)) {
     if (/^ucp(-|$)/.test(name)) await ask(engine.socket, 'DELETE', `/containers/${id}?force=1&v=1`);
@@ -157,12 +160,12 @@ export async function removeUcp(engine: RunningEngine): Promise<void> {
   }
 }
 
-/** Whether the product's controller is there, running or not. */
+/** Whether UCP's controller container exists, running or not. */
 export async function isUcpInstalled(engine: RunningEngine): Promise<boolean> {
   return (await containersOf(engine)).some(({ name }) => name === 'ucp-controller');
 }
 
-/** The tar of the image's root folder, kept between runs for as long as programs and scripts are the same. */
+/** Returns the tar of the image's root folder. It is cached until a program or script changes. */
 async function rootTar(): Promise<string> {
   const programs: string[] = [];
   for (const [program, packageName] of PROGRAMS) {
@@ -179,7 +182,7 @@ async function rootTar(): Promise<string> {
   return join(folder, 'root.tar');
 }
 
-/** Full paths of what the programs load, the loader itself among them. */
+/** Returns the paths of the libraries that the programs load, including the loader. */
 async function sharedLibraries(programs: readonly string[]): Promise<string[]> {
   const found = new Set<string>();
   for (const program of programs) {
@@ -204,7 +207,7 @@ async function writeRoot(
     await copyFile(file, join(root, path));
   };
   for (const program of programs) await put(program, join('bin', basename(program)));
-  // Where gpg looks for it.
+  // gpg expects its agent at this path.
   await mkdir(join(root, 'usr/bin'), { recursive: true });
   await symlink('/bin/gpg-agent', join(root, 'usr/bin/gpg-agent'));
   for (const library of libraries) await put(library, library);
@@ -222,7 +225,7 @@ async function writeRoot(
   for (const applet of applets) {
     if (applet === '' || applet === 'busybox') continue;
     await symlink('busybox', join(root, 'bin', applet)).catch((error: unknown) => {
-      // One of the programs has that name.
+      // A real program already has that name.
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     });
   }

@@ -4,8 +4,8 @@ import { freePort } from '../../../src/sandbox/parts/ports';
 import { startProcess } from '../../../src/sandbox/parts/processes';
 
 /**
- * Leads from a port of 127.0.0.1 to port 443 of the engine's own address, where the controller listens: that address is
- * not reachable from this process. Up to the caller to stop it.
+ * Forwards a port of 127.0.0.1 to the controller's port 443, which this process can't reach directly. The caller must
+ * stop it.
  */
 export async function reachController(
   engine: RunningEngine,

@@ -4,18 +4,18 @@ import type { ActivityFault } from './contract';
 import { makeActivity, moment } from './make';
 import type { Activity, ProjectState } from './model';
 
-/** What an activity is about, and what it does when it has succeeded. */
+/** The description of an activity, and its effect when it succeeds. */
 export interface Work {
   state: ProjectState;
   type: string;
-  /** Of the environments it works on; while it does, nothing else does. */
+  /** The IDs of its environments, which are busy while it runs. */
   environments: string[];
   text: string;
   payload?: Record<string, unknown>;
   parameters?: Record<string, unknown>;
-  /** What its log says on the way. */
+  /** The lines that it logs. */
   log: string[];
-  /** Holds its environments meanwhile. Default: yes. */
+  /** Whether it makes its environments busy. Default: true. */
   deploys?: boolean;
   done: () => void;
   failed?: () => void;
@@ -23,9 +23,9 @@ export interface Work {
 
 const STEPS = [0, 10, 40, 70, 95, 100];
 
-/** Lets activities go on by themselves, step by step, as a platform does. */
+/** Runs activities in the background, step by step, as the platform does. */
 export class Activities {
-  /** But for those that never end. */
+  /** Excludes stuck activities. */
   readonly #running = new Set<Promise<void>>();
   readonly #busy = new Set<string>();
   readonly #stopped = new AbortController();
@@ -49,7 +49,7 @@ export class Activities {
     this.#held = { passed, open };
   }
 
-  /** Whether something works on that environment now. */
+  /** Whether an activity is running on that environment. */
   isBusy(state: ProjectState, environment: string): boolean {
     return this.#busy.has(key(state, environment));
   }
@@ -84,7 +84,6 @@ export class Activities {
     return activity;
   }
 
-  /** Ends one that goes on. */
   cancel(activity: Activity): void {
     activity.state = 'cancelled';
     activity.cancelled_at = activity.updated_at = moment();

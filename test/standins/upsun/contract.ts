@@ -1,60 +1,59 @@
 import type { Activity, Backup, Environment, Organization, Project, ProjectState } from './model';
 
-/** What goes wrong with an answer, at either address. */
+/** A fault to inject into responses of the API or the token service. */
 export type AnswerFault =
-  /** Answers by itself; nothing is done. */
+  /** Sends this response without handling the request. */
   | { kind: 'answer'; status: number; body?: string; headers?: Record<string, string> }
   /** A page of HTML, as of a proxy. */
   | { kind: 'html'; status: number }
   /** 429 with `Retry-After`; nothing is done. */
   | { kind: 'limited'; seconds: number }
-  /** Breaks the connection: before anything is done, or once all is done, in the middle of the answer. */
+  /** Breaks the connection before the request is handled, or afterwards in the middle of the response. */
   | { kind: 'cut'; when: 'before' | 'after' }
-  /** Answers so many milliseconds later. */
+  /** Delays the response. */
   | { kind: 'slow'; milliseconds: number }
-  /** Access tokens given so far are not known any more: 401 until another is got. */
+  /** Revokes all access tokens, so requests get status 401 until a new token is requested. */
   | { kind: 'tokenRunsOut' };
 
-/** What becomes of activities that are begun from now on. */
+/** A fault for activities that start from now on. */
 export type ActivityFault =
   | { kind: 'fails'; reason?: 'error' | 'shell' | null; log?: string }
-  /** Gets so far and no further. */
+  /** Stops making progress at this percentage. */
   | { kind: 'stuck'; percent: number }
-  /** Ends as cancelled, as if somebody else had done it. */
+  /** Ends as if another user had cancelled it. */
   | { kind: 'cancelled' };
 
 /** What goes wrong with logs that are read from now on. */
 export type LogFault =
-  /** 404, whatever was said about `logMissing`. */
+  /** Always status 404, regardless of `logMissing`. */
   | { kind: 'missing' }
-  /** Comes to an end without the line that seals it, each time. */
+  /** Always ends without the final `seal` line. */
   | { kind: 'neverSeals' };
 
 export interface UpsunFaults {
-  /** @param rule for which requests (`POST /oauth2/token`) and how often; left out: all, always */
+  /** @param rule which requests (`POST /oauth2/token`) and how often. Default: all, always */
   answers(fault: AnswerFault | undefined, rule?: { line?: RegExp; times?: number }): void;
   activities(fault: ActivityFault | undefined, rule?: { type?: string; times?: number }): void;
   logs(fault: LogFault | undefined): void;
-  /** All is well again. */
+  /** Removes all faults. */
   clear(): void;
 }
 
 export interface UpsunStandInOptions {
   /** Milliseconds between two steps of an activity, of which there are five. Default 10. */
   step?: number;
-  /** What it says of its access tokens, and keeps to, in seconds. Default 900. */
+  /** The lifetime of access tokens. Default: 900. */
   tokenSeconds?: number;
   /**
-   * How far a PATCH of `data_retention` merges, on which the platform's description is silent: `deep` keeps all that
-   * is not named; `types` takes each named kind of environment as a whole; `whole` the whole of `data_retention`.
-   * Default: `types`.
+   * How a PATCH of `data_retention` is merged, which the platform does not document. `deep` keeps everything not named,
+   * `types` replaces each named environment type, and `whole` replaces all of `data_retention`. Default: `types`.
    */
   merge?: 'deep' | 'types' | 'whole';
-  /** A PATCH of the settings is carried out by an activity that its answer names. Default: at once, without one. */
+  /** Applies a PATCH of the settings through an activity. Default: immediately, without one. */
   settingsActivity?: boolean;
   /**
-   * Backups made by hand that an environment may have where the settings say nothing, as with the plans of Platform.sh;
-   * a further one takes the oldest one's place. Default: no limit.
+   * The maximum number of manual backups per environment if the settings have none, as in the plans of Platform.sh. A
+   * further backup replaces the oldest. Default: no limit.
    */
   manualLimit?: number;
   /** How often a log answers 404 before it is there. Default 1. */
@@ -63,7 +62,7 @@ export interface UpsunStandInOptions {
   logUnsealed?: number;
   /** Hosts in the hrefs. Default: a region's host that does not exist, under `/api`, as the platform does. */
   links?: 'region' | 'own' | 'relative';
-  /** Items on a page of organisations and projects, unless it is asked for others. Default 2. */
+  /** The default page size for organizations and projects. Default: 2. */
   pageSize?: number;
   /** PEM; with it, both addresses are https. */
   tls?: { key: string; cert: string };
@@ -78,31 +77,31 @@ export interface UpsunRequest {
   body: string;
 }
 
-/** A stand-in of the REST API of Upsun: stateful, and strict about what it is asked and what it answers. */
+/** A stateful mock of Upsun's REST API that validates all requests and responses. */
 export interface UpsunStandIn {
   /** `http://127.0.0.1:<port>` */
   readonly apiAddress: string;
   readonly authAddress: string;
   readonly apiToken: string;
   readonly user: { id: string; username: string };
-  /** What there is; may be changed by tests. */
+  /** The mock's data, which tests may change. */
   readonly organizations: Organization[];
   readonly projects: ProjectState[];
-  /** The first project, and what is found in a project. @throws `Error` where there is none of that id */
+  /** Finds a project by ID, by default the first one. This and the following lookups throw if nothing is found. */
   project(id?: string): ProjectState;
   environment(id: string, project?: string): Environment;
   backup(id: string, project?: string): Backup;
   activity(id: string, project?: string): Activity;
   readonly faults: UpsunFaults;
-  /** Each that came, in order, whatever became of it. */
+  /** All received requests in order, including failed ones. */
   readonly requests: readonly UpsunRequest[];
-  /** Requests and replies against the descriptions: must be empty at the end of each test. */
+  /** Violations of the API descriptions. Must be empty at the end of each test. */
   readonly violations: readonly string[];
-  /** Which descriptions it holds to: `the project's own` and, where its file is there, `the vendor's`. */
+  /** The API descriptions in use: `the project's own`, and `the vendor's` if its file exists. */
   readonly heldTo: readonly string[];
-  /** Activities stay as they are until `false` comes. */
+  /** `true` pauses all activities, and `false` resumes them. */
   hold(held: boolean): void;
-  /** All that was begun is over, but for what is stuck. */
+  /** Resolves when all activities have finished, except stuck ones. */
   idle(): Promise<void>;
   stop(): Promise<void>;
 }

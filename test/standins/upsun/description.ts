@@ -5,9 +5,9 @@ import { anything, beyond, closed, list, map, oneOf, open, orNull, text, whole }
 import { BEYOND, float, formatted, flag, withLinks } from './shape';
 import type { Schema } from './shape';
 
-// The facts of Upsun's REST API that are used here, in our own words, so that requests and replies can be held against
-// them where the vendor's description is not at hand. What goes beyond that description is marked: it is known from
-// the vendor's own clients and documentation.
+// Our own description of the parts of Upsun's REST API that we use, so that requests and responses can be validated
+// without the vendor's. Additions to the vendor's description are marked. They come from the vendor's clients and
+// documentation.
 
 type Method = 'get' | 'post' | 'patch' | 'delete';
 interface Parameter extends Schema {
@@ -34,7 +34,7 @@ const activity = [...project, inPath('activityId')];
 const activityThere = [...environment, inPath('activityId')];
 const organization = [inPath('organization_id', formatted('ulid'))];
 
-/** Repeatable, all of them; `starts_at`: those created before. */
+/** All filters can be repeated. `starts_at` selects activities created before that time. */
 const filters = [
   beyondQuery('type', list(text)),
   beyondQuery('state', list(text)),
@@ -94,7 +94,7 @@ const grant = open({
   updated_at: formatted('date-time'),
 });
 
-/** A line of a log; the last one seals it. */
+/** A line of a log. The last line has `seal`. */
 export const logLine: Schema = open(
   {},
   { _id: text, data: closed({ timestamp: text, message: text }), seal: flag },
@@ -227,7 +227,7 @@ const paths: Record<string, Partial<Record<Method, Schema>>> = {
     post: operation('action-projects-activities-cancel', activity, accepted),
   },
   '/projects/{projectId}/activities/{activityId}/log': {
-    // JSON lines, each of them held against this.
+    // JSON lines, each validated against this schema.
     get: operation(
       'read-log',
       [
@@ -255,7 +255,7 @@ const paths: Record<string, Partial<Record<Method, Schema>>> = {
   },
 };
 
-/** What is known of Upsun's REST API, as an OpenAPI document of this project's own. */
+/** Our own OpenAPI document for Upsun's REST API. */
 export const description = {
   openapi: '3.0.3',
   info: { title: 'Facts of the REST API of Upsun that are used here', version: '1' },

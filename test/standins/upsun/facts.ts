@@ -1,7 +1,7 @@
 import { BEYOND } from './shape';
 import type { OpenApi } from './vendors';
 
-/** What an operation takes and answers, in a form in which two descriptions of it can be compared. */
+/** An operation's request and response, normalized so that two descriptions can be compared. */
 export interface Facts {
   parameters: Record<string, unknown>;
   body: unknown;
@@ -24,8 +24,8 @@ interface Described {
 type Content = Record<string, { schema: unknown }>;
 
 /**
- * The facts of an operation: names, types, what is required, what may be null, enums, formats. Its words are left out,
- * and so is what is marked as going beyond the vendor's description.
+ * Extracts an operation's names, types, required and nullable fields, enums and formats. Omits prose, and anything
+ * marked as an addition to the vendor's description.
  */
 export function facts(document: OpenApi, path: string, method: string): Facts {
   const operation = document.paths[path]?.[method] as unknown as Described;
@@ -46,7 +46,7 @@ export function facts(document: OpenApi, path: string, method: string): Facts {
   };
 }
 
-/** Without references, words and what goes beyond, and in one order. */
+/** Resolves references, drops prose and additions, and sorts lists. */
 function plain(document: OpenApi, value: unknown): unknown {
   if (Array.isArray(value)) return value.map((inner) => plain(document, inner));
   if (typeof value !== 'object' || value === null) return value;

@@ -21,10 +21,10 @@ export class Logs {
   ) {}
 
   /**
-   * Answers with JSON lines until the activity is over and all of them are sent.
+   * Streams JSON lines until the activity has ended and all lines are sent.
    *
-   * @param check sees each line before it goes
-   * @throws `Refusal` 404 as long as there is none, 400 for a query that is not the log's
+   * @param check validates each line before it is sent
+   * @throws `Refusal` 404 while there is no log, 400 for an unknown query parameter
    */
   async send(
     activity: Activity,
@@ -54,7 +54,7 @@ export class Logs {
     response.flushHeaders();
     const begun = Date.now();
     while (!response.destroyed) {
-      // First, so that what was said before the end is not missed.
+      // Check this first, so that lines logged just before the end are not missed.
       const isAtEnd = isOver(activity);
       for (; next < Math.min(items.length, end); next++) write(items[next] ?? {});
       if (isAtEnd || next >= end || (isCutShort && next > 0)) break;
@@ -68,7 +68,7 @@ export class Logs {
 
 const KNOWN = ['start_at', 'max_items', 'max_delay'];
 
-/** Whether it is among the first so many times. */
+/** Counts a call, and returns true for the first `limit` calls. */
 function counted(counts: Map<string, number>, id: string, most: number): boolean {
   const before = counts.get(id) ?? 0;
   counts.set(id, before + 1);

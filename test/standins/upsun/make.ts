@@ -8,7 +8,7 @@ const CROCKFORD = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 const letters = (count: number, alphabet: string): string =>
   Array.from(randomBytes(count), (byte) => alphabet[byte % alphabet.length]).join('');
 
-/** As the platform's: 26 letters of a backup, 13 of a project or an activity. */
+/** The platform's IDs have 26 characters for a backup, and 13 for a project or an activity. */
 export const backupId = (): string => letters(26, BASE32);
 export const shortId = (): string => letters(13, BASE32);
 /** A ULID. */
@@ -17,9 +17,9 @@ export const organizationId = (): string => `01${letters(24, CROCKFORD)}`;
 let last = 0;
 
 /**
- * As the platform writes them: with microseconds and an offset. The present is a little later each time.
+ * Formats a time as the platform does, with microseconds and an offset. The current time increases with each call.
  *
- * @param at milliseconds since 1970; default: now
+ * @param at milliseconds since 1970. Default: now
  */
 export function moment(at?: number): string {
   last = Math.max(Date.now() * 1000, last + 1);
@@ -30,7 +30,7 @@ export function moment(at?: number): string {
 
 const hex = (): string => randomBytes(20).toString('hex');
 
-/** An organisation, with what is not said made up. */
+/** Creates an organization with defaults for missing fields. */
 export function makeOrganization(
   given: Partial<Organization> & { name: string; owner_id: string },
 ): Organization {
@@ -178,7 +178,7 @@ export function makeActivity(
   };
 }
 
-/** What may be done in a project; only `data_retention` means something here. */
+/** A project's capabilities. Only `data_retention` has an effect. */
 export const makeCapabilities = (): Capabilities => ({
   tasks: { enabled: false },
   metrics: { max_range: '1h' },
@@ -211,7 +211,7 @@ const ON = [
   ...['enable_paused_environments'],
 ];
 
-/** A project's settings; only `data_retention` means something here. */
+/** A project's settings. Only `data_retention` has an effect. */
 export const makeSettings = (): Settings => ({
   ...Object.fromEntries(OFF.map((name) => [name, false])),
   ...Object.fromEntries(ON.map((name) => [name, true])),

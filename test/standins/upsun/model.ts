@@ -1,4 +1,4 @@
-/** What the stand-in keeps, field by field as the platform words it; `_links` are made when it answers. */
+/** The mock's data, with the platform's field names. `_links` are added to responses. */
 
 export interface Organization {
   id: string;
@@ -123,7 +123,7 @@ export interface Activity {
   completion_percent: number;
   cancelled_at: string | null;
   timings: Record<string, number>;
-  /** Said to be out of use: the stream has it. */
+  /** Deprecated in favor of the log stream. */
   log: string;
   payload: Record<string, unknown>;
   description: string | null;
@@ -142,13 +142,12 @@ export interface RetentionOfType {
   default_config: { manual_count: number; schedule: Schedule[] };
 }
 
-/** Null: never set, the platform's default policy holds. */
+/** Null if never set, so the platform's default policy applies. */
 export type DataRetention = Record<string, RetentionOfType> | null;
 
-/** All of a project's settings; what is not about retention is as the sample has it. */
+/** A project's settings. Those other than retention have sample values. */
 export type Settings = { data_retention: DataRetention } & Record<string, unknown>;
 
-/** What may be done in a project. */
 export type Capabilities = { data_retention: { enabled: boolean } } & Record<string, unknown>;
 
 /** A line of a log. */

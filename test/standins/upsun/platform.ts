@@ -12,7 +12,9 @@ export interface RestoreInput {
   resources?: { init?: string | null } | null;
 }
 
-/** What the platform does with environments and backups: begins activities, and changes what it keeps when they end. */
+/**
+ * The platform's operations on environments and backups. Each starts an activity, and changes the state when that ends.
+ */
 export class Platform {
   constructor(
     readonly projects: ProjectState[],
@@ -34,7 +36,7 @@ export class Platform {
     return found(backup.environment === environment ? backup : undefined);
   }
 
-  /** What may be done with an environment now, as its links say it. */
+  /** Returns the operations that are currently allowed, as listed in the environment's links. */
   operations(state: ProjectState, environment: Environment): string[] {
     const { status } = environment;
     if (status === 'deleting') return [];
@@ -142,7 +144,7 @@ export class Platform {
     const target = state.environments.find((environment) => environment.id === id);
     if (target !== undefined) {
       if (parent !== undefined) throw new Refusal(400, `${id} is there: it is not branched`);
-      // What can be backed up can be restored to: active, and nothing else going on.
+      // A restore has the same conditions as a backup: the environment is active and not busy.
       this.#must(state, target, 'backup');
       return target;
     }
@@ -212,7 +214,7 @@ export class Platform {
     });
   }
 
-  /** Carries a change of the project's settings out by itself. */
+  /** Applies a change of the project's settings through an activity. */
   changeSettings(state: ProjectState, change: () => void): Activity {
     return this.activities.begin({
       state,

@@ -1,9 +1,9 @@
-/** An answer that says no. */
+/** An error response. */
 export class Refusal extends Error {
   constructor(
     readonly status: number,
     message: string,
-    /** What is answered instead of the platform's usual form. */
+    /** Replaces the platform's usual error body. */
     readonly body?: object,
   ) {
     super(message);

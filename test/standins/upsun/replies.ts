@@ -3,11 +3,11 @@ import type { Platform } from './platform';
 
 type Links = Record<string, { href: string }>;
 
-/** Resources as they are answered, with HAL's links: an operation is there only while it may be done. */
+/** Renders resources with their HAL links. An operation has a link only while it is allowed. */
 export class Replies {
   /**
-   * @param region what the hrefs of projects begin with
-   * @param gateway what those of users and organisations begin with
+   * @param region the prefix of project links
+   * @param gateway the prefix of user and organization links
    */
   constructor(
     private readonly platform: Platform,
@@ -74,7 +74,7 @@ export class Replies {
     };
   }
 
-  /** @param query of the list it is asked in; the link to the log inherits it */
+  /** @param query the query of the list request, which the link to the log inherits */
   activity(activity: Activity, query = '') {
     const self = `/projects/${activity.project}/activities/${activity.id}`;
     return {
@@ -122,7 +122,7 @@ export class Replies {
     };
   }
 
-  /** Of what the gateway answers by itself. */
+  /** Returns the link to a resource that the gateway serves. */
   href(path: string): string {
     return `${this.gateway}${path}`;
   }
@@ -132,7 +132,7 @@ export class Replies {
   }
 }
 
-/** By what the list of activities is asked for; newest first. */
+/** Filters activities by the query, newest first. */
 export function chosen(activities: readonly Activity[], query: URLSearchParams): Activity[] {
   const isOf = (name: string, value: string | null) =>
     !query.has(name) || (value !== null && query.getAll(name).includes(value));

@@ -1,23 +1,26 @@
 import type { Backup, DataRetention, Environment, ProjectState, RetentionOfType } from './model';
 import { Refusal } from './refusal';
 
-/** As a PATCH names it. */
 export type RetentionPatch = Record<string, PatchOfType> | null;
 interface PatchOfType {
   max_backups?: number;
   default_config: Partial<RetentionOfType['default_config']>;
 }
 
-/** How far a PATCH merges, about which nothing is known. */
+/** How a PATCH is merged. The platform's real behavior is unknown. */
 export type Merge = 'deep' | 'types' | 'whole';
 
-/** What a type starts from when a PATCH names it first. */
+/** The defaults for an environment type that a PATCH names for the first time. */
 const EMPTY: RetentionOfType = {
   max_backups: 100,
   default_config: { manual_count: 10, schedule: [{ interval: '1d', count: 2 }] },
 };
 
-/** The retention settings after a PATCH. @throws `Refusal` 400 for an interval or a count that is none */
+/**
+ * Returns the retention settings after a PATCH.
+ *
+ * @throws `Refusal` 400 for an invalid interval or count
+ */
 export function merged(now: DataRetention, patch: RetentionPatch, merge: Merge): DataRetention {
   if (patch === null) return null;
   const next: Record<string, RetentionOfType> = merge === 'whole' ? {} : { ...now };
@@ -47,8 +50,8 @@ function check(type: string, { max_backups, default_config }: RetentionOfType): 
 }
 
 /**
- * Makes room for a backup that was just made by hand, without a word: the oldest made by hand goes where they are too
- * many, the oldest of all where all are.
+ * Silently deletes the oldest backups after a manual backup: first manual ones above their limit, then any above the
+ * total limit.
  */
 export function evict(state: ProjectState, environment: Environment, manualLimit: number): void {
   const policy = state.settings.data_retention?.[environment.type];

@@ -18,7 +18,7 @@ export interface Asked {
   body: unknown;
 }
 
-/** What says by itself which status it is answered with. */
+/** A response body that contains its own status code. */
 type Answered = { code: number } & Record<string, unknown>;
 export interface Reply {
   status: number;
@@ -35,7 +35,7 @@ interface Parts {
 
 type Route = (asked: Asked, state: ProjectState) => unknown;
 
-/** What is answered, by the ids of the operations in the description. All but the log, which is a stream. */
+/** Returns the handlers by operation ID. The log is not among them, because it is a stream. */
 export function routes(parts: Parts): Record<string, (asked: Asked) => Reply> {
   const { options, platform, replies, organizations, user } = parts;
 
@@ -239,7 +239,7 @@ interface SettingsPatch {
   data_retention?: RetentionPatch;
 }
 
-/** Such links are signed by whoever gives them: nobody else can make one. */
+/** Only the server can sign such links, so clients can't construct them. */
 const signature = (given: string): string =>
   createHash('sha256').update(`of the stand-in: ${given}`).digest('hex').slice(0, 16);
 

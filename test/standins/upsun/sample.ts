@@ -54,7 +54,7 @@ function shop(owner: string, organization: string): ProjectState {
     makeEnvironment({ ...of, id: 'main-eu', type: 'production', parent: 'main', is_main: false }),
     makeEnvironment({ ...of, id: 'staging', type: 'staging', parent: 'main' }),
     makeEnvironment({ ...of, id: 'qa', type: 'staging', parent: 'staging' }),
-    // Its id is more than one part of a path.
+    // This ID contains a slash, which must be encoded in paths.
     makeEnvironment({ ...of, id: 'feature/checkout', parent: 'staging' }),
     makeEnvironment({ ...of, id: 'feature/old-idea', parent: 'staging', status: 'inactive' }),
   ];

@@ -17,7 +17,7 @@ import type { Schema } from './shape';
 const link = open({}, { href: text });
 const command = open({}, { href: text, method: text });
 
-/** What is answered instead, by the part that knows users and organisations. */
+/** The error format of the service for users and organizations. */
 export const refusal: Schema = open({ error: text });
 
 export const user: Schema = open(

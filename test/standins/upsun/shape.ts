@@ -1,4 +1,4 @@
-/** Words for the schemas of an OpenAPI 3.0 document. */
+/** An OpenAPI 3.0 schema. The helpers below build them. */
 export type Schema = Readonly<Record<string, unknown>>;
 
 export const text: Schema = { type: 'string' };
@@ -13,7 +13,7 @@ export const moment = formatted('date-time');
 
 export const orNull = (schema: Schema): Schema => {
   const values = schema['enum'];
-  // Without it among the values, null is refused in spite of `nullable`.
+  // An enum must list null, even if it is `nullable`.
   return {
     ...schema,
     nullable: true,
@@ -26,7 +26,7 @@ export const map = (values: Schema): Schema => ({ type: 'object', additionalProp
 
 type Properties = Readonly<Record<string, Schema>>;
 
-/** Whatever else comes is taken too. */
+/** An object that allows additional properties. */
 export const open = (required: Properties, optional: Properties = {}): Schema => ({
   type: 'object',
   properties: { ...required, ...optional },
@@ -38,13 +38,13 @@ export const closed = (required: Properties, optional: Properties = {}): Schema 
   additionalProperties: false,
 });
 
-/** Marks what the vendor's description does not have: known from its own clients and documentation. */
+/** Marks additions to the vendor's description, taken from the vendor's clients and documentation. */
 export const BEYOND = 'x-beyond-vendor';
 export const beyond = (schema: Schema): Schema => ({ ...schema, [BEYOND]: true });
 
 const link = open({ href: text });
 
-/** A resource as it is answered: HAL's links go with it, about which the vendor's description is silent. */
+/** Adds HAL links to a resource. The vendor's description omits them. */
 export const withLinks = (schema: Schema, more: Properties = {}): Schema => ({
   ...schema,
   properties: {

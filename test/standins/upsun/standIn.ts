@@ -18,7 +18,7 @@ import type { Received } from './validation';
 
 const TOKEN_LINE = 'POST /oauth2/token';
 
-/** Starts a stand-in of Upsun's REST API and of its token service, each on a port of 127.0.0.1. */
+/** Starts a mock of Upsun's REST API and of its token service, each on a port of 127.0.0.1. */
 export async function startUpsunStandIn(options: UpsunStandInOptions = {}): Promise<UpsunStandIn> {
   const { step = 10, tokenSeconds = 900, links = 'region', tls } = options;
   const apiToken = `stand-in-${randomUUID()}`;
@@ -71,7 +71,7 @@ export async function startUpsunStandIn(options: UpsunStandInOptions = {}): Prom
       const chunks: Buffer[] = [];
       for await (const chunk of request as AsyncIterable<Buffer>) chunks.push(chunk);
       const body = Buffer.concat(chunks).toString();
-      // Regions have their API under /api, and the gateway takes both.
+      // Regions serve their API under /api. The gateway accepts both forms.
       const path = url.replace(/^\/api(?=\/)/, '');
       const line = `${method} ${path}`;
       requests.push({ line, headers, body });
@@ -223,7 +223,7 @@ function refusal(error: unknown): Reply {
   return { status, value: body ?? { status: 'Error', code: status, message, detail: {} } };
 }
 
-/** What stands for the parts of a path in braces, decoded. */
+/** Returns the decoded values of a path template's parameters. */
 function parameters(template: string, path: string): Record<string, string> {
   const given = path.split('/');
   const pairs = template.split('/').flatMap((part, index) => {

@@ -1,17 +1,17 @@
 import { randomUUID } from 'node:crypto';
 import { Refusal } from './refusal';
 
-/** Gives access tokens for API tokens, and knows them again. */
+/** Exchanges API tokens for access tokens, and validates those. */
 export class AccessTokens {
   readonly #given = new Map<string, number>();
 
-  /** @param seconds how long they hold */
+  /** @param seconds the lifetime of an access token */
   constructor(
     private readonly apiToken: string,
     private readonly seconds: number,
   ) {}
 
-  /** @throws `Refusal` as OAuth words it */
+  /** @throws `Refusal` with an OAuth error body */
   exchange(authorization: string | undefined, form: URLSearchParams): object {
     const client = `Basic ${Buffer.from('platform-api-user:').toString('base64')}`;
     if (authorization !== client) throw refused(401, 'invalid_client', 'Unknown client.');
@@ -33,7 +33,7 @@ export class AccessTokens {
     throw refused(401, 'invalid_token', 'The access token expired or is not known.');
   }
 
-  /** Those given so far hold no longer. */
+  /** Invalidates all issued tokens. */
   revoke(): void {
     this.#given.clear();
   }

@@ -11,22 +11,22 @@ export interface Received {
   body: string;
 }
 
-/** Says what is wrong with requests and replies, by one OpenAPI document. */
+/** Validates requests and responses against one OpenAPI document. */
 export class Judge {
   private constructor(
-    /** Whose description it is, for messages. */
+    /** The document's name in messages. */
     readonly name: string,
     private readonly api: OpenAPIBackend,
     private readonly strangers: 'refused' | 'passed',
   ) {}
 
-  /** @param strangers what becomes of requests and query parameters that the document does not know */
+  /** @param strangers how to treat requests and query parameters that are not in the document */
   static async from(name: string, document: unknown, strangers: 'refused' | 'passed') {
     const { OpenAPIBackend } = await import('openapi-backend');
     const api = new OpenAPIBackend({
-      // Written out, as the library takes parts that are shared for references.
+      // A deep copy, because the library mistakes shared objects for references.
       definition: JSON.parse(JSON.stringify(document)) as Document,
-      // Compiles what is asked for, when it is.
+      // Compiles schemas lazily.
       quick: true,
       ajvOpts: { strict: false, allErrors: true, formats },
     });
@@ -34,12 +34,12 @@ export class Judge {
     return new Judge(name, api, strangers);
   }
 
-  /** The operation a request is for; undefined where there is none of that path and method. */
+  /** Returns the operation for a request's path and method, if there is one. */
   operation({ method, path }: Received): Operation | undefined {
     return this.api.router.matchOperation({ method, path, headers: {} });
   }
 
-  /** What is wrong with a request. */
+  /** Returns the problems of a request. */
   request(received: Received): string[] {
     const operation = this.operation(received);
     if (operation === undefined) {
@@ -67,11 +67,11 @@ export class Judge {
     return problems;
   }
 
-  /** What is wrong with a reply to it. */
+  /** Returns the problems of a response. */
   reply(received: Received, status: number, value: unknown): string[] {
     const operation = this.operation(received);
     if (operation === undefined) return [];
-    // A single `default` stands for what is answered when all goes well.
+    // A lone `default` describes only the successful response.
     if (status >= 400 && 'default' in (operation.responses ?? {})) return [];
     const wrong = this.api.validator.validateResponse(value, operation, status).errors;
     return (wrong ?? []).map(
@@ -80,7 +80,10 @@ export class Judge {
     );
   }
 
-  /** As the library wants it: by name, `filter[x][op]` under `filter[x]`, repeated ones as arrays. */
+  /**
+   * Converts the query for the library: `filter[x][op]` is nested under `filter[x]`, and repeated parameters become
+   * arrays.
+   */
   private query(path: string, operation: Operation): Record<string, string | string[]> {
     const query: Record<string, unknown> = {};
     const declared = new Set(
@@ -102,10 +105,10 @@ export class Judge {
 
 let shared: Promise<Judge[]> | undefined;
 
-/** The same, compiled once for all stand-ins of a process. */
+/** The validators, compiled once for all mocks of a process. */
 export const sharedJudges = (): Promise<Judge[]> => (shared ??= judges());
 
-/** What the parts of this project are held to: always its own description, and the vendor's where it is there. */
+/** Returns a validator for our own description, and one for the vendor's if it is available. */
 export async function judges(vendors = vendorsDescription()) {
   const own = await Judge.from("the project's own", description, 'refused');
   if (vendors === undefined) return [own];

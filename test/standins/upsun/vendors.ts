@@ -4,7 +4,7 @@ import { repositoryRoot } from '../../../src/sandbox/parts/folders';
 import { description } from './description';
 import type { Schema } from './shape';
 
-/** Where the vendor's OpenAPI description lies, if it is there: beside the project, not in it. */
+/** The optional OpenAPI description of the vendor, stored outside the repository. */
 export const VENDORS_FILE = join(repositoryRoot, '../shared/fixtures/upsun/openapi.json');
 
 export interface OpenApi {
@@ -14,15 +14,15 @@ export interface OpenApi {
   components?: { schemas?: Record<string, Schema>; parameters?: Record<string, Schema> };
 }
 
-/** The vendor's description as it is. Undefined where its file is missing, as on a fresh clone. */
+/** Reads the vendor's description. Returns undefined if the file is missing, as in a fresh clone. */
 export function vendorsDescription(file = VENDORS_FILE): OpenApi | undefined {
   return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as OpenApi) : undefined;
 }
 
 /**
- * The vendor's description as a validator can use it: the operations that are used here, and two things mended in which
- * it contradicts what the platform sends. Null is put among the values where an enum is nullable, and resources that
- * take no further properties get HAL's `_links` (and Accepted its `_embedded`), which it does not mention.
+ * Prepares the vendor's description for validation. Keeps only the operations that we use, and fixes two differences
+ * from the real platform: nullable enums get null as a value, and closed resources get HAL's `_links` (Accepted also
+ * gets `_embedded`).
  */
 export function usableVendors(vendors: OpenApi): OpenApi {
   const { components, ...rest } = structuredClone(vendors);
@@ -45,7 +45,7 @@ export function usableVendors(vendors: OpenApi): OpenApi {
 
 const OBJECT = { type: 'object' };
 
-/** Answered with HAL's links around them. */
+/** The resources that have HAL links in responses. */
 const RESOURCES = [
   'Project',
   'ProjectCapabilities',

@@ -18,7 +18,7 @@ export function startChild(...args: (string | number)[]): ChildProcess {
   });
 }
 
-/** Runs the child to its end, or to its death. */
+/** Runs the child until it exits or is killed. */
 export async function runChild(...args: (string | number)[]): Promise<ChildResult> {
   const child = startChild(...args);
   let output = '';

@@ -2,7 +2,7 @@ import { createOperations } from '../../../src/app/operations';
 import type { OperationsOptions } from '../../../src/app/operations';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
 
-/** Copies a backup from a manager and is killed, as by a crash, once some of it has come. */
+/** Downloads a backup from a manager, and kills itself partway through. */
 async function main(): Promise<void> {
   const [text = ''] = process.argv.slice(2);
   const { options, cluster, id } = JSON.parse(text) as {

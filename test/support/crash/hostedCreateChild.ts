@@ -2,7 +2,7 @@ import { createOperations } from '../../../src/app/operations';
 import type { OperationsOptions } from '../../../src/app/operations';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
 
-/** Has a platform back something up and is killed, as by a crash, once it is told how far that is. */
+/** Starts a backup on a platform, and kills itself at the first progress report. */
 async function main(): Promise<void> {
   const [text = ''] = process.argv.slice(2);
   const { options, cluster, on, mode } = JSON.parse(text) as {

@@ -9,8 +9,8 @@ import type { RunContext } from '../../../src/core/ports';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { clusterAt } from '../../integration/operations/support';
 
-// Runs one operation and kills itself without warning before its Nth step: argv is folder, address, what, N.
-// A step is any call of the vault, of its writer, or of the cluster; of a file that is taken in, any progress.
+// Runs one operation and kills itself before its Nth step. Arguments: folder, address, operation, N. A step is any call
+// of the vault, its writer or the cluster, or any progress report of an import.
 
 const [, , folder = '', address = '', what = '', limit = '0'] = process.argv;
 let left = Number(limit);
@@ -19,7 +19,7 @@ function step(): void {
   if (--left === 0) process.kill(process.pid, 'SIGKILL');
 }
 
-/** Counts every call of a method as a step, of what the methods give back too. */
+/** Counts every method call as a step, also on the writers and locks that are returned. */
 function counted<T extends object>(target: T): T {
   return new Proxy(target, {
     get(object, key, receiver) {
@@ -91,7 +91,7 @@ async function main(): Promise<void> {
     const plan = await planRestore(source, parts, { safetyBackup: true }, context);
     await restore(source, watched, { plan }, context);
   });
-  // The run went to its end: no step was left to be killed at.
+  // The operation finished before the Nth step.
   process.stdout.write('done');
 }
 

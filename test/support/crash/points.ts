@@ -1,13 +1,13 @@
 import { firstSeed } from '../seed';
 
-/** Where a process is killed: at its nth change of the world outside, counted from 1, before or after that was done. */
+/** Where a process is killed: before or after its nth external change, counted from 1. */
 export interface CrashPoint {
   step: number;
   moment: 'before' | 'after';
   change: string;
 }
 
-/** Whether what is otherwise drawn is all tested. */
+/** Whether to test all cases instead of a random sample. */
 const all = (): boolean => process.env['CLUSTER_BACKUP_TEST_CRASHES'] === 'all';
 
 function drawnSeed(what: string): number {
@@ -16,7 +16,7 @@ function drawnSeed(what: string): number {
   return seed;
 }
 
-/** One of some long stories with crashes in them, drawn by a seed, or all of them as `crashPoints` has it. */
+/** Picks one of the crash scenarios by the seed, or all if CLUSTER_BACKUP_TEST_CRASHES is `all`. */
 export function drawnStories<T>(stories: readonly T[]): readonly T[] {
   if (all()) return stories;
   const at = drawnSeed('drawn') % stories.length;
@@ -24,10 +24,10 @@ export function drawnStories<T>(stories: readonly T[]): readonly T[] {
 }
 
 /**
- * Chooses at which of its changes a process is killed: at one of each kind, drawn by a seed, or at all of them, before and
- * after, when CLUSTER_BACKUP_TEST_CRASHES is `all`.
+ * Picks the points at which a process is killed: one for each kind of change, by the seed. If
+ * CLUSTER_BACKUP_TEST_CRASHES is `all`, returns the points before and after every change.
  *
- * @param changes all that a whole run makes, in their order, such as `POST /images/create`
+ * @param changes all changes of a complete run in order, such as `POST /images/create`
  */
 export function crashPoints(changes: readonly string[]): CrashPoint[] {
   const steps = changes.map((change, index) => ({ step: index + 1, change }));

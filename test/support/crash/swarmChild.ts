@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { createSwarmAdapter } from '../../../src/systems/swarm/adapter';
 import { swarmConnectionSchema } from '../../../src/systems/swarm/definition';
 
-// Backs one volume up consistently and kills itself without warning at its Nth change of the engine: argv is the
-// engine's socket, a folder, the volume, N (0: never), and whether before the engine hears of it or after it has done it.
-// Prints each change: `POST /images/create`.
+// Backs up one volume consistently, and kills itself at its Nth change of the engine. Arguments: the engine's socket, a
+// folder, the volume, N (0 for never), and `before` or `after` the change. Prints each change, such as `POST
+// /images/create`.
 
 const [, , socketPath = '', folder = '', volume = '', limit = '0', moment = 'before'] =
   process.argv;
@@ -33,12 +33,12 @@ function pass(from: IncomingMessage, to: ServerResponse): void {
   const { method, url, headers } = from;
   const onward = request({ socketPath, method, path: url, headers }, (answer) => {
     if (isStep) {
-      // Only then has the engine done it.
+      // The change is complete only when the response has ended.
       answer.once('end', die).resume();
       return;
     }
     to.writeHead(answer.statusCode ?? 500, answer.headers);
-    // Events may be a long time coming.
+    // The first event may take a long time.
     to.flushHeaders();
     answer.pipe(to);
   });

@@ -1,7 +1,7 @@
 import { createUcpAdapter } from '../../../src/systems/ucp/adapter';
 import { ucpConnectionSchema } from '../../../src/systems/ucp/definition';
 
-// Backs UCP up and is killed from outside: argv is the engine's address and the state folder. Says each phase.
+// Backs up UCP until the test kills it, and prints each phase. Arguments: the engine's address and the state folder.
 
 const [, , host = '', state = ''] = process.argv;
 

@@ -6,9 +6,8 @@ import { openFolderVault } from '../../../src/vault/folderVault';
 import { manifestFor, someManifest } from '../../unit/vault/fixtures';
 
 /**
- * Does one thing to a vault, and is killed before a step of it.
- * Arguments: folder, action, number of the step to die at (0: none), argument of the action.
- * Steps are written to the standard output, one a line.
+ * Runs one action on a vault, and kills itself before a step. Prints each step on a line.
+ * Arguments: folder, action, number of the step (0 for never), argument of the action.
  */
 const [folder = '', action = '', dieAt = '0', argument = ''] = process.argv.slice(2);
 let steps = 0;
@@ -42,7 +41,7 @@ const actions: Record<string, () => Promise<unknown>> = {
     for (const { path, former } of await vault.strays())
       await vault.adopt(path, manifestFor(Buffer.alloc(7)), former?.id);
   },
-  /** By hand none but the newest stay. */
+  /** Keeps only the newest manual backups. */
   prune: () =>
     prune(
       { vault, cluster: 'prod', policy: { manualCount: Number(argument) } },
@@ -67,7 +66,7 @@ const actions: Record<string, () => Promise<unknown>> = {
       await vault.update(id, (m) => ({ ...m, notes: [...(m.notes ?? []), `${name} ${i}`] }));
     }
   },
-  /** Takes the lock again and again; says so on the output while it holds it. */
+  /** Takes the lock repeatedly, and creates a marker file while it has the lock. */
   contend: async () => {
     for (let won = 0; won < Number(argument);) {
       const lock = await vault.lock('prod', 'backup').catch(() => undefined);
@@ -75,7 +74,7 @@ const actions: Record<string, () => Promise<unknown>> = {
         await new Promise((resolve) => setTimeout(resolve, 5));
         continue;
       }
-      // Fails when another holds it at the same time.
+      // Fails if another process has the lock at the same time.
       writeFileSync(join(folder, 'prod', 'held'), String(process.pid), { flag: 'wx' });
       await new Promise((resolve) => setTimeout(resolve, 10));
       await rm(join(folder, 'prod', 'held'));

@@ -1,8 +1,8 @@
 /** A database server of the image that `importDatabases` makes; its data is in `/data`. */
 export interface DatabaseServer {
-  /** Starts it in a container, with new data where there is none. */
+  /** Starts the server in a container, and initializes its data if necessary. */
   script: string;
-  /** A client in the same container that reads SQL and prints plain values at once. */
+  /** A client command in the same container that reads SQL and prints unbuffered plain values. */
   client: readonly string[];
 }
 

@@ -9,7 +9,7 @@ const execArgs = (engine: RunningEngine, container: string, { client }: Database
   ...['--host', engine.host, 'exec', '-i', container, ...client],
 ];
 
-/** Runs SQL in a container, and gives what it prints. */
+/** Runs SQL in a container and returns the output. */
 export async function query(
   engine: RunningEngine,
   container: string,
@@ -28,7 +28,7 @@ export async function query(
   return out;
 }
 
-/** Waits until a server takes questions. */
+/** Waits until a server accepts queries. */
 export async function untilReady(
   engine: RunningEngine,
   container: string,
@@ -82,7 +82,7 @@ export class Writer {
     });
   }
 
-  /** @throws when the client ever got another answer than the one it waited for */
+  /** @throws if the client ever received an unexpected response */
   async stop(): Promise<void> {
     this.isStopping = true;
     if (this.child.exitCode === null) await once(this.child, 'close');
@@ -91,7 +91,7 @@ export class Writer {
 
   private next(): void {
     const row = this.committed.length + 1;
-    // Its own statement: it is answered only after the commit.
+    // The SELECT is a separate statement, so its result arrives only after the commit.
     const text = 'x'.repeat(row % 500);
     this.child.stdin?.write(`INSERT INTO written VALUES (${row}, '${text}');\nSELECT ${row};\n`);
   }

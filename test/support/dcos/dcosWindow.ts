@@ -4,7 +4,7 @@ import { nanoseconds } from '../../standins/dcos/shapes';
 
 const HOUR = 3_600_000;
 
-/** A stand-in of a master, with TLS of its own CA, for what is shown of it: it has backups of different states. */
+/** Starts a DC/OS mock with TLS and with backups in different states, for tests of the editor. */
 export async function masterWithBackups(): Promise<DcosStandIn> {
   const dcos = await startDcosStandIn({
     tls: true,

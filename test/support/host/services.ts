@@ -7,7 +7,7 @@ import type { Services } from '../../../src/vscode/services';
 import type { BACK } from '../../../src/vscode/ui';
 import type { Ui } from '../../../src/vscode/ui';
 
-/** The extension's own services, as it hands them to its tests. */
+/** Activates the extension, and returns the services that it exports for tests. */
 export async function activatedServices(): Promise<Services> {
   const extension = vscode.extensions.getExtension<Services>('cluster-backup.cluster-backup');
   assert.ok(extension, 'the extension is not known to the editor');
@@ -30,8 +30,8 @@ export async function configure(services: Services, config: unknown): Promise<vo
 }
 
 /**
- * Also removes the vault and forgets that it was: the next test begins one of its own at the same place. In this order,
- * as a listing that still goes on remembers the vault that it finds.
+ * Removes the configuration, the vault and the remembered vault identity, so that the next test can use the same path.
+ * The order matters: a listing that is still running would remember the vault again.
  */
 export async function unconfigure(services: Services): Promise<void> {
   await rm(join(workspaceFolder(), 'cluster-backup.jsonc'), { force: true });
@@ -41,29 +41,29 @@ export async function unconfigure(services: Services): Promise<void> {
   await removeFolder(join(services.store.folders.state, 'vaults'));
 }
 
-/** What a person would say; what is not foreseen fails the test. */
+/** The scripted answers of a user. An unexpected question fails the test. */
 export interface Answers {
   /** Labels of quick picks, in order. */
   picks?: (string | RegExp)[];
-  /** Labels of what is ticked where several can be, in order; `undefined` takes what was ticked beforehand. */
+  /** The labels to select in multi-select quick picks, in order. `undefined` accepts the preselection. */
   ticks?: (readonly (string | RegExp)[] | undefined)[];
   /** Texts of input boxes, in order; undefined is Escape. */
   inputs?: (string | undefined)[];
   confirm?: boolean;
   /** Buttons of questions with several, in order; undefined is Escape. */
   decisions?: (string | undefined)[];
-  /** Pressed on the notification that has such a button. */
+  /** The notification buttons to press. */
   presses?: string[];
 }
 
-/** A person made of answers; `told` is what they were told. */
+/** Returns a UI that gives the scripted answers, and records the notifications and questions. */
 export function answering(answers: Answers): Ui & { told: string[]; asked: string[] } {
   const told: string[] = [];
   const asked: string[] = [];
   const picks = [...(answers.picks ?? [])];
   const inputs = [...(answers.inputs ?? [])];
   const ticks = [...(answers.ticks ?? [])];
-  /** As it is shown: with its icon. */
+  /** Returns the label as displayed, with its icon. */
   const shown = ({ label, icon }: vscode.QuickPickItem & { icon?: string }): string =>
     icon === undefined ? label : `$(${icon}) ${label}`;
   const choose = <T extends vscode.QuickPickItem>(items: readonly T[]): T | undefined => {
@@ -146,7 +146,7 @@ export function answering(answers: Answers): Ui & { told: string[]; asked: strin
   };
 }
 
-/** Waits until something holds, or fails with what it is about. */
+/** Waits until the condition is true, and fails with the description after the timeout. */
 export async function until(what: string, holds: () => unknown, ms = 60_000): Promise<void> {
   const end = Date.now() + ms;
   while (!(await holds())) {

@@ -5,7 +5,7 @@ import { ulid } from 'ulid';
 import type { Manifest } from '../../../src/core/model';
 import { MARK } from '../../../src/vault/names';
 
-/** A backup as another program may have left it in a vault: small bytes, and a manifest that is true to them. */
+/** Options for a small sample backup with a matching manifest, as another program might have written it. */
 export interface LaidDown {
   created: Date;
   origin?: Manifest['origin'];
@@ -16,7 +16,7 @@ export interface LaidDown {
   incomplete?: string[];
 }
 
-/** Lays a backup down in a cluster's folder of a vault. */
+/** Writes a sample backup into a cluster's folder of a vault. */
 export async function layDown(
   vault: string,
   cluster: string,
@@ -47,7 +47,8 @@ export async function layDown(
     ...(incomplete === undefined ? {} : { incomplete }),
   };
   await mkdir(folder, { recursive: true });
-  // The same in each test: a late look at the vault of the one before would else remember that as the only right one.
+  // All tests use the same vault identity. Otherwise a late listing from the previous test would remember the wrong
+  // one.
   const mark = join(vault, MARK);
   await writeFile(`${mark}.new`, JSON.stringify({ version: 1, vault: 'laid-down' }));
   await rename(`${mark}.new`, mark);

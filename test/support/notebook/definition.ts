@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { SystemDefinition } from '../../../src/core/ports';
 
-/** A small made-up system, as it would stand in src/systems: its cluster is a text file, a note a line. */
+/** A minimal example system, laid out as in src/systems. Its cluster is a text file with one note per line. */
 export const notebook: SystemDefinition = {
   id: 'notebook',
   title: 'A notebook',

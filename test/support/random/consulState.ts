@@ -3,7 +3,7 @@ import type { Draw } from './draw';
 
 type Value = Record<string, unknown>;
 
-/** Sends a request that has to be accepted. */
+/** Sends a request, and throws unless it succeeds. */
 async function send(
   consul: RunningConsul,
   method: string,
@@ -35,7 +35,7 @@ export async function fillConsul(consul: RunningConsul, draw: Draw): Promise<voi
   await addKeys(consul, draw);
 }
 
-/** Nodes outside of the cluster with services and checks. @returns names of the services */
+/** Registers external nodes with services and checks, and returns the service names. */
 async function addNodes(consul: RunningConsul, draw: Draw): Promise<string[]> {
   const services = draw.times(
     1,
@@ -161,11 +161,11 @@ async function addKeys(consul: RunningConsul, draw: Draw): Promise<void> {
     const session = isLocked ? { Session: await addSession(consul, draw) } : {};
     const Verb = isLocked ? 'lock' : 'set';
     const operation = JSON.stringify({ Verb, Key, Value: value.toString('base64'), ...session });
-    // Longer than a number of JavaScript.
+    // Flags have 64 bits, which do not fit in a JavaScript number.
     const flags = draw.chance(0.3) ? (BigInt(draw.word()) << 32n) + BigInt(draw.word()) : 0n;
     writes.push(`{"KV":${operation.slice(0, -1)},"Flags":${flags}}}`);
   }
-  // In a transaction a key may have any name; in a path Consul refuses some of them.
+  // Uses transactions, because Consul refuses some key names in a URL path.
   while (writes.length > 0) {
     await send(consul, 'PUT', '/v1/txn', Buffer.from(`[${writes.splice(0, 5).join()}]`));
   }
@@ -186,8 +186,8 @@ const KINDS = [
 ];
 
 /**
- * All that a Consul contains, as its own API shows it, by what was asked. Left out is what each cluster has of its own: its
- * servers and their service `consul`.
+ * Reads a Consul's whole state through its API. Omits what differs between clusters: the servers and their `consul`
+ * service.
  */
 export async function consulState(consul: RunningConsul): Promise<Record<string, unknown>> {
   const get = (path: string) => send(consul, 'GET', path);
@@ -199,7 +199,7 @@ export async function consulState(consul: RunningConsul): Promise<Record<string,
       state[place] = await get(place);
     }
   };
-  // Not parsed, as flags are longer than a number of JavaScript.
+  // Not parsed, because flags do not fit in a JavaScript number.
   const keys = await consul.request('GET', '/v1/kv/?recurse');
   for (const line of keys.body.toString().split('},{')) {
     state[`key ${/"Key":"(?:\\.|[^"\\])*"/.exec(line)?.[0] ?? line}`] = line.replace(

@@ -1,10 +1,10 @@
-/** Draws the same values for the same seed. */
+/** A random generator that returns the same values for the same seed. */
 export class Draw {
   private state: number;
 
   constructor(seed: number) {
     this.state = (seed * 2_654_435_761) >>> 0;
-    // The first values of neighbouring seeds are alike.
+    // Skips the first values, which are similar for neighboring seeds.
     for (let i = 0; i < 4; i++) this.word();
   }
 
@@ -16,7 +16,7 @@ export class Draw {
     return (mixed ^ (mixed >>> 14)) >>> 0;
   }
 
-  /** A whole number from 0 on. */
+  /** Returns an integer from 0 up to, but excluding, `end`. */
   below(end: number): number {
     return this.word() % end;
   }
@@ -34,7 +34,7 @@ export class Draw {
     return list[this.below(list.length)] ?? list[0];
   }
 
-  /** Each element with a chance of its own; their order stays. */
+  /** Returns a random subset in the original order. */
   some<T>(list: readonly T[], share = 0.4): T[] {
     return list.filter(() => this.chance(share));
   }
@@ -47,7 +47,7 @@ export class Draw {
     return Buffer.from(Array.from({ length }, () => this.below(256)));
   }
 
-  /** A text that programs like to get wrong. */
+  /** Returns a text that programs often mishandle. */
   text(): string {
     return this.one(ODD) + (this.chance(0.5) ? String(this.below(1000)) : '');
   }

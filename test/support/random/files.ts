@@ -21,7 +21,7 @@ import type { Draw } from './draw';
 const SLASH = Buffer.from('/');
 const within = (folder: Buffer, name: Buffer): Buffer => Buffer.concat([folder, SLASH, name]);
 
-/** File names that Linux allows and programs like to get wrong. */
+/** Returns a file name that Linux allows and programs often mishandle. */
 function nameOf(draw: Draw): Buffer {
   const plain = Buffer.from(`f${draw.below(1000)}`);
   const text = Buffer.from(draw.text().replaceAll('/', '_').slice(0, 60));
@@ -69,7 +69,7 @@ export async function fillFolder(path: string, draw: Draw): Promise<void> {
     if (lstatSync(place).isFile()) files.push(place);
     all.push(place);
   }
-  // What is in a folder comes first, as it changes the folder's time.
+  // Children come before their folder, because they change the folder's time.
   for (const place of [...all.reverse(), Buffer.from(path)]) {
     const ids = [0, 1, 999, 65_534, 300_000] as [number, ...number[]];
     lchownSync(place, draw.one(ids), draw.one(ids));
@@ -86,7 +86,7 @@ async function rename(path: string, place: Buffer): Promise<void> {
   renameSync(`${path}/new-pipe`, place);
 }
 
-/** All that is in a folder, a line for each entry: kind, mode, owner, time, names of the same file, and content. */
+/** Returns a line for each entry of a folder: type, mode, owner, time, hard links and content. */
 export function describeFolder(path: string): string[] {
   const lines: string[] = [];
   const names = new Map<number, string>();

@@ -1,6 +1,6 @@
 import { firstSeed } from '../seed';
 
-/** How many rounds a test runs: as CLUSTER_BACKUP_TEST_ROUNDS says, or as many as usual. */
+/** Returns the number of rounds: CLUSTER_BACKUP_TEST_ROUNDS, or else the default. */
 export function roundsOf(usual: number): number {
   const given = Number(process.env['CLUSTER_BACKUP_TEST_ROUNDS'] ?? usual);
   if (!Number.isInteger(given) || given < 1) {
@@ -9,13 +9,13 @@ export function roundsOf(usual: number): number {
   return given;
 }
 
-/** Seeds of the rounds of a test, one after the other. */
+/** Returns consecutive seeds, one for each round. */
 export function seedsOf(usual: number): number[] {
   const first = firstSeed();
   return Array.from({ length: roundsOf(usual) }, (_, round) => first + round);
 }
 
-/** What a failed round says first: how to run it again. */
+/** Returns the hint for repeating a failed round. */
 export function repeatText(seed: number): string {
   return `Repeat with CLUSTER_BACKUP_TEST_SEED=${seed} CLUSTER_BACKUP_TEST_ROUNDS=1`;
 }

@@ -6,7 +6,7 @@ import { describeFolder, fillFolder } from './files';
 
 type Value = Record<string, unknown>;
 
-/** Both engines need them: where an image is missing, an engine asks its registry. */
+/** Both engines need these images, or they would contact a registry. */
 export const IMAGES = ['shell:1', 'team/a_b.c:1.2-x'] as const;
 
 const folderOf = (engine: RunningEngine, volume: string): string =>
@@ -122,7 +122,7 @@ function serviceOf(
 
 const OWN = ['cluster-backup.restored', 'com.docker.network.driver.overlay.vxlanid_list'];
 
-/** All that a swarm of one node contains, by name; IDs, which differ in each swarm, are replaced with names. */
+/** Reads the whole state of a single-node swarm. IDs differ between swarms, so they are replaced with names. */
 export async function swarmState(engine: RunningEngine): Promise<Record<string, unknown>> {
   const get = async (path: string) => (await ask(engine.socket, 'GET', path)) as Value[];
   const [networks, configs, services] = [
@@ -150,7 +150,7 @@ export async function swarmState(engine: RunningEngine): Promise<Record<string, 
     const subnet = (Config as Value[] | null)?.some(({ Subnet }) =>
       /^10\.6\d\./.test(String(Subnet)),
     );
-    // The swarm chooses the others.
+    // Other subnets are assigned by the swarm.
     const own = subnet === true ? { Config } : {};
     state[`network ${String(Name)}`] = plain({
       Options,
@@ -166,7 +166,8 @@ export async function swarmState(engine: RunningEngine): Promise<Record<string, 
   }
   for (const { Name, Driver, Labels, Options } of Volumes ?? []) {
     const files = describeFolder(folderOf(engine, String(Name)));
-    // An engine shows none as null or as an empty object, depending on how the volume was created.
+    // An engine reports missing labels and options as null or as an empty object, depending on how the volume was
+    // created.
     const own = { Driver, Labels: Labels ?? {}, Options: Options ?? {} };
     state[`volume ${String(Name)}`] = { ...(plain(own) as Value), files };
   }

@@ -7,11 +7,11 @@ import { SwarmChecker } from '../../../src/systems/swarm/archive/checker';
 import { walkSwarmArchive } from '../../../src/systems/swarm/archive/walkArchive';
 import { manifestOf } from './swarm';
 
-// Writes a large archive, checks it, and hands its contents on, each once, in a process of its own that is measured.
-// Arguments: file, bytes of content, files.
+// A child process that writes, verifies and reads a large archive, and reports its time and memory. Arguments: file,
+// bytes of content, number of files.
 
 const FILE_BYTES = 1 << 20;
-/** What is asked of a path at a time. */
+/** The size of each read. */
 const CHUNK_BYTES = 1 << 20;
 
 async function write(file: string, bytes: number, files: number): Promise<void> {
@@ -70,7 +70,7 @@ async function main(): Promise<void> {
     await run();
     return Math.round(performance.now() - before);
   };
-  // What any run needs stands before the measuring.
+  // Warm up first, so that fixed costs are not measured.
   await write(file, 8 * FILE_BYTES, 10);
   await check(file);
   await walk(file);

@@ -71,7 +71,7 @@ export async function tarOf(members: readonly TestMember[]): Promise<Buffer> {
   return Buffer.concat(parts);
 }
 
-/** The header alone of a regular file of any size. */
+/** Returns only the tar header of a regular file of any size. */
 export async function tarHeader(name: string, size: number): Promise<Buffer> {
   const archive = pack();
   archive.on('error', () => undefined);
@@ -81,7 +81,7 @@ export async function tarHeader(name: string, size: number): Promise<Buffer> {
   return head as Buffer;
 }
 
-/** A whole `.snap` of this state.bin. */
+/** Builds a complete `.snap` file around this state.bin. */
 export async function snapOf(state: Buffer, meta?: Partial<TestMeta>): Promise<Buffer> {
   return gzipSync(await tarOf(membersOf(state, metaJson(metaFor(state, meta)))));
 }

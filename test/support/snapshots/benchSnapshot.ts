@@ -3,15 +3,15 @@ import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeBigSnapshot } from './bigSnapshot';
 
-/** Keys of the snapshot that the promises speak of: about 112 MB as a file. */
+/** The number of keys that the performance promises refer to. The file has about 112 MB. */
 export const KEYS = 200_000;
 /** Makes a file of about 1 GB. */
 export const KEYS_OF_LARGE = 2_000_000;
 
 /**
- * A snapshot of that many keys of 1 KB, made once and kept in `folder`.
+ * Returns the path of a snapshot with this many keys of 1 KB, cached in `folder`.
  *
- * @param keysOnly so that an old Consul takes it: it knows not all types of records
+ * @param keysOnly omits the record types that an old Consul can't restore
  */
 export async function benchSnapshot(
   folder: string,

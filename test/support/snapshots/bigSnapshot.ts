@@ -11,7 +11,7 @@ import { encodeRecord, kv, mixedRecords, stateBin } from './records';
 export interface BigSnapshot {
   /** How many keys. */
   keys: number;
-  /** Bytes of each value; half of them random, so that the whole compresses to about half. */
+  /** The size of each value. Half of it is random, so the snapshot compresses to about half. */
   valueBytes: number;
   /** Only what an old Consul can restore: keys and nothing else. */
   keysOnly?: boolean;
@@ -20,8 +20,8 @@ export interface BigSnapshot {
 const KEYS_A_PIECE = 500;
 
 /**
- * Writes a snapshot of many keys to a file, in little memory: twice through the records, since their
- * size and checksum stand before and behind them.
+ * Writes a snapshot with many keys in little memory. It takes two passes, because the size comes before the records and
+ * the checksum after them.
  */
 export async function writeBigSnapshot(path: string, shape: BigSnapshot): Promise<void> {
   const statePath = `${path}.state`;

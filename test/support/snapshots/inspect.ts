@@ -5,7 +5,7 @@ import type { Inspection } from '../../../src/systems/consul/snapshot/inspectOut
 import { KeyStats } from '../../../src/systems/consul/snapshot/keyStats';
 import type { KeyListener } from '../../../src/systems/consul/snapshot/recordFacts';
 
-/** Reads a whole snapshot as `inspect` does. @throws what is wrong with it */
+/** Reads a whole snapshot as the `inspect` command does, and throws if it is invalid. */
 export async function inspect(
   bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   keys?: KeysQuery,

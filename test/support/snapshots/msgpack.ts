@@ -12,7 +12,7 @@ export type Value =
 /** `old`: texts and bytes are both raw, no str 8, no bin (go-msgpack without WriteExt); `new`: all forms. */
 export type Dialect = 'old' | 'new';
 
-/** Encodes one value (msgpack specification). Floats are 64-bit, integers as short as they go. */
+/** Encodes one value according to the msgpack specification. Floats are 64-bit, and integers use the shortest form. */
 export function encode(value: Value, dialect: Dialect = 'old'): Buffer {
   const parts: Buffer[] = [];
   append(parts, value, dialect);

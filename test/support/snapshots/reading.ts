@@ -6,15 +6,15 @@ import { consulFormat } from '../../../src/systems/consul/snapshot/checker';
 
 export interface Reading {
   report?: SnapshotReport;
-  /** Code of the error it was refused with. */
+  /** The error code, if the snapshot was rejected. */
   code?: string;
   message?: string;
   partial: SnapshotReport;
 }
 
 /**
- * Reads a snapshot in pieces of these sizes, over and over; throws only what is no refusal. Who looks inside has to be
- * told the same.
+ * Reads a snapshot in chunks that cycle through `sizes`, and asserts that the checker and the contents reader agree. A
+ * rejection is returned, not thrown.
  */
 export async function read(
   bytes: Uint8Array,
@@ -26,7 +26,7 @@ export async function read(
   return checked;
 }
 
-/** A snapshot as one looks into it. */
+/** Returns the browsable contents of a snapshot. */
 export async function contentsOf(bytes: Uint8Array): Promise<Contents> {
   const reader = new ConsulContentsReader(memoryScratch());
   await reader.push(bytes);
@@ -34,7 +34,7 @@ export async function contentsOf(bytes: Uint8Array): Promise<Contents> {
   return reader.contents();
 }
 
-/** Keeps in memory, unencrypted, what production code has in a file. */
+/** An unencrypted in-memory replacement for the encrypted temporary file. */
 export function memoryScratch(): Scratch {
   let all = Buffer.alloc(0);
   let size = 0;

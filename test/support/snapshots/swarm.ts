@@ -69,7 +69,7 @@ export function manifestOf(archive: TestArchive): SwarmManifest {
   return manifest;
 }
 
-/** Writes all of an archive into a writer, its contents in chunks of a size. */
+/** Writes a whole archive to a writer, with the contents in chunks of `chunkBytes`. */
 export async function writeArchive(
   writer: SwarmArchiveWriter,
   archive: TestArchive,

@@ -7,13 +7,13 @@ import { SwarmChecker } from '../../../src/systems/swarm/archive/checker';
 
 export interface OuterMember {
   name: string;
-  /** Of the header in the archive. */
+  /** The offset of the header in the archive. */
   at: number;
   content: Buffer;
   header?: object;
 }
 
-/** The members of a plain archive, and where each stands in it. */
+/** Returns the members of an uncompressed archive with their offsets. */
 export function membersOf(archive: Buffer): OuterMember[] {
   const members: OuterMember[] = [];
   for (let at = 0; archive[at] !== 0;) {
@@ -25,7 +25,7 @@ export function membersOf(archive: Buffer): OuterMember[] {
   return members;
 }
 
-/** Packs members again, with the sums they have now. */
+/** Packs members into an archive, by default with recomputed checksums. */
 export async function packed(members: OuterMember[], resum = true): Promise<Buffer> {
   const tar = pack();
   const all = buffer(tar);
@@ -33,7 +33,7 @@ export async function packed(members: OuterMember[], resum = true): Promise<Buff
   for (const { name, content, header } of members) {
     const isSums = name === 'SHA256SUMS';
     const bytes = isSums && resum ? Buffer.from(sums) : content;
-    // A content has one sum for all its pieces, in the summary.
+    // The chunks of a content share one checksum, which is in the summary.
     const isPiece = /\/tar\.\d{6}$/.test(name);
     if (!isPiece) sums += `${createHash('sha256').update(bytes).digest('hex')}  ${name}\n`;
     tar.entry({ name, mtime: new Date(0), ...header }, bytes);
@@ -42,7 +42,7 @@ export async function packed(members: OuterMember[], resum = true): Promise<Buff
   return all;
 }
 
-/** What a check of bytes says. */
+/** Verifies an archive, and returns the report and any error. */
 export async function checked(
   archive: Buffer,
   chunkBytes = 65_536,

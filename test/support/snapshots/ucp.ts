@@ -22,7 +22,7 @@ export const KEY = '-----BEGIN EC PRIVATE KEY-----\nbm8ga2V5\n-----END EC PRIVAT
 
 const OLDER: readonly string[] = ['ucp-metrics-data', 'ucp-node-certs'];
 
-/** Members of a backup as the product's tar has them: `./`, then each volume with its files. */
+/** Returns the members of a UCP backup: `./`, then each volume with its files. */
 export function ucpMembers(family: 'current' | 'older' = 'current'): Member[] {
   const members: Member[] = [{ name: './', type: 'directory' }];
   for (const volume of UCP_VOLUMES) {
@@ -50,14 +50,14 @@ export function ucpMembers(family: 'current' | 'older' = 'current'): Member[] {
   return members;
 }
 
-/** What the engine says of these containers, and of one of the swarm's tasks, lies at the top of a backup. */
+/** The containers, including one swarm task, whose engine descriptions are at the top level of a backup. */
 const CONTAINERS = [
   ...['auth-store', 'kube-apiserver', 'kube-controller-manager', 'kubelet', 'kube-proxy'],
   ...['kube-scheduler', 'controller', 'swarm-manager', 'kv', 'proxy', 'client-root-ca'],
   ...['cluster-root-ca', 'manager-agent.yzx9my8y6ypycpe34bjh6ijkq.z16o0my5x83ec54yp1y2z8t8y'],
 ];
 
-/** Just the members that a user listed of a backup of MKE 3.4.5 in public. */
+/** Returns exactly the members in a user's public listing of an MKE 3.4.5 backup. */
 export function listedMembers(): Member[] {
   const file = (name: string, content = ''): Member => ({ name: `./${name}`, content });
   const folder = (name: string): Member => ({ name: `./${name}/`, type: 'directory' });
@@ -78,12 +78,12 @@ export function listedMembers(): Member[] {
   ];
 }
 
-/** A sound backup, whole. */
+/** Returns an intact backup. */
 export async function ucpArchive(family: 'current' | 'older' = 'current'): Promise<Buffer> {
   return tarWith(ucpMembers(family));
 }
 
-/** What the check says of these bytes, cut into pieces. */
+/** Verifies a backup in chunks, and returns the report and any error. */
 export async function checkedUcp(
   bytes: Buffer,
   chunkBytes = bytes.length || 1,
@@ -91,7 +91,7 @@ export async function checkedUcp(
   const checker = new UcpChecker();
   try {
     for (let at = 0; at < bytes.length; at += chunkBytes) {
-      // The memory is used again: nothing of a chunk may be kept.
+      // Each chunk is overwritten afterwards, to prove that the checker keeps no reference to it.
       const chunk = Buffer.from(bytes.subarray(at, at + chunkBytes));
       await checker.push(chunk);
       chunk.fill(0xaa);

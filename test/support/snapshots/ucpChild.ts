@@ -2,8 +2,8 @@ import { pack } from 'tar-stream';
 import { UcpChecker } from '../../../src/systems/ucp/archive/checker';
 import { certificate, ucpMembers } from './ucp';
 
-// Checks a backup of many files that is made as it is read, in a process of its own that is measured.
-// Arguments: files, bytes of one more file.
+// A child process that verifies a generated backup with many files, and reports its memory use. Arguments: number of
+// files, bytes of one extra file.
 
 const BLOCK = Buffer.alloc(1 << 20, 7);
 
@@ -41,7 +41,7 @@ async function check(files: number, bytes: number) {
 async function main(): Promise<void> {
   const [files = 0, bytes = 0] = process.argv.slice(2).map(Number);
   const peak = () => process.resourceUsage().maxRSS / 1024;
-  // What any run needs stands before the measuring.
+  // Warm up first, so that fixed costs are not measured.
   await check(2_000, 8 << 20);
   const start = peak();
   const report = await check(files, bytes);

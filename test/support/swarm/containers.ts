@@ -9,7 +9,7 @@ export interface ContainerShape {
   image?: string;
   labels?: Record<string, string>;
   env?: string[];
-  /** By name; the first is its main one. */
+  /** Network names. The first is the container's main network. */
   networks?: string[];
   mounts?: Value[];
   ports?: Record<string, string>;
@@ -77,7 +77,7 @@ export function engineBackup(definitions: Definition[]): Source {
   };
 }
 
-/** An engine in no swarm that has these. */
+/** Returns a restore target: a standalone engine with these definitions. */
 export function engineWith(definitions: Definition[], name = 'node1'): Target {
   return {
     swarm: false,

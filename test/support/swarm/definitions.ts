@@ -2,7 +2,7 @@ import { definitionId, STACK_LABEL } from '../../../src/systems/swarm/archive/la
 import type { Definition, DefinitionKind } from '../../../src/systems/swarm/archive/layout';
 
 type Value = Record<string, unknown>;
-/** What the engine's lists gave, as they came. */
+/** The unmodified results of the engine's list calls. */
 export interface EngineLists {
   swarm?: Value;
   nodes?: Value[];
@@ -29,7 +29,7 @@ function define(kind: DefinitionKind, value: Value, path: string[], node?: strin
   };
 }
 
-/** The lists as definitions; volumes are `node`'s. */
+/** Converts the lists to definitions. Volumes are assigned to `node`. */
 export function definitionsOf(lists: EngineLists, node = 'node1'): Definition[] {
   const all = (kind: DefinitionKind, list: Value[] | undefined, path: string[]): Definition[] =>
     (list ?? []).map((value) => define(kind, value, path, kind === 'volume' ? node : undefined));
@@ -44,7 +44,7 @@ export function definitionsOf(lists: EngineLists, node = 'node1'): Definition[] 
   ];
 }
 
-/** The one of that id. */
+/** Finds a definition by ID, and throws if it is missing. */
 export function definition(definitions: readonly Definition[], id: string): Definition {
   const found = definitions.find((one) => one.id === id);
   if (found === undefined) throw new Error(`no ${id}`);

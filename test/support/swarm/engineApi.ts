@@ -5,7 +5,7 @@ import { definitionsOf } from './definitions';
 
 type Value = Record<string, unknown>;
 
-/** Asks an engine at its socket; for tests that are not about our own client. */
+/** Sends a request to an engine's socket, independently of our own Docker client. */
 export async function ask(
   socketPath: string,
   method: string,
@@ -14,7 +14,7 @@ export async function ask(
 ): Promise<unknown> {
   const text = await new Promise<string>((resolve, reject) => {
     const headers = { 'content-type': 'application/json' };
-    // A connection of its own: the engine may be closing one that was kept.
+    // Uses a new connection, because the engine may be closing an idle one.
     const options = { agent: false, socketPath, method, path, headers, timeout: 30_000 };
     const call = request(options, (answer) => {
       const chunks: Buffer[] = [];
@@ -34,7 +34,7 @@ export async function ask(
   return text === '' ? undefined : fromJson(text);
 }
 
-/** All definitions of the swarm, networks of every node that services use among them. */
+/** Reads all definitions of the swarm, including node-local networks that services use. */
 export async function readDefinitions(socket: string, node: string): Promise<Definition[]> {
   const list = async (path: string): Promise<Value[]> =>
     (await ask(socket, 'GET', path)) as Value[];
@@ -63,8 +63,8 @@ export async function readDefinitions(socket: string, node: string): Promise<Def
 }
 
 /**
- * Whether a container of ours that uses the volume is there. Asked without a process in between, so that what lasts for
- * a moment only is seen on a busy machine, too.
+ * Whether one of our helper containers uses the volume. Calls the API directly, so that a short-lived container is seen
+ * even on a busy machine.
  */
 export async function hasHelper(socket: string, volume: string): Promise<boolean> {
   const filters = encodeURIComponent(

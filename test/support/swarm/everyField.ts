@@ -2,7 +2,7 @@ type Value = Record<string, unknown>;
 
 const SECOND = 1_000_000_000;
 
-/** Ids of what a service may name. */
+/** The IDs of the objects that the service refers to. */
 export interface Named {
   network: string;
   secret: string;
@@ -10,9 +10,9 @@ export interface Named {
 }
 
 /**
- * A service with every field that the Engine API's description has up to 1.56 (moby api/docs, ServiceSpec), none of them
- * at its default, but for what an engine takes and never gives back: a mount's consistency and three options of binds.
- * No node takes its tasks.
+ * Returns a service with a non-default value in every field of the Engine API up to 1.56 (moby api/docs, ServiceSpec).
+ * Omits fields that an engine accepts but never returns: a mount's consistency and three bind options. No node runs its
+ * tasks.
  */
 export function everyField({ network, secret, config }: Named): Value {
   const update = {
@@ -149,7 +149,7 @@ export function everyField({ network, secret, config }: Named): Value {
   };
 }
 
-/** What came with which API; all else is older than any engine that tests run on. */
+/** The API version that introduced each field. All other fields are older than any engine under test. */
 const CAME_WITH: readonly (readonly [path: RegExp, api: string])[] = [
   [/\.Mounts\.4/, '1.42'],
   [/\.(Seccomp|AppArmor|NoNewPrivileges|StartInterval)\b/, '1.44'],
@@ -158,12 +158,12 @@ const CAME_WITH: readonly (readonly [path: RegExp, api: string])[] = [
   [/\.(SwapBytes|MemorySwappiness)$/, '1.52'],
 ];
 
-/** The API that a field of the service came with; undefined for the old ones. */
+/** Returns the API version that introduced a field, or undefined for old fields. */
 export function cameWith(path: string): string | undefined {
   return CAME_WITH.find(([pattern]) => pattern.test(path))?.[1];
 }
 
-/** Every value of a JSON by its path: `.Mode.Replicated.Replicas`. */
+/** Returns all leaf values of a JSON value by path, such as `.Mode.Replicated.Replicas`. */
 export function leaves(value: unknown, path = ''): Map<string, unknown> {
   if (typeof value !== 'object' || value === null || Object.keys(value).length === 0) {
     return new Map([[path, value]]);

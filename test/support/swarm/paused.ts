@@ -9,7 +9,7 @@ export async function pausedOn(socket: string): Promise<string[]> {
   return list.map(({ Names }) => (Names[0] ?? '').slice(1));
 }
 
-/** When each running container was started, by its id: the same as long as no task ends. */
+/** Returns the start time of each running container by ID. The result stays the same as long as no task ends. */
 export async function startedAt(socket: string): Promise<Record<string, string>> {
   const list = (await ask(socket, 'GET', '/containers/json')) as { Id: string }[];
   const all = await Promise.all(

@@ -90,7 +90,7 @@ export const service = (name: string, shape: ServiceShape = {}): Value => ({
   },
 });
 
-/** A backup of these objects; volumes lie on `node1` and have content. */
+/** Returns a backup of these objects. Volumes are on `node1` and have content. */
 export function sourceWith(lists: EngineLists): Source {
   const definitions = definitionsOf(lists);
   const volumes = definitions.filter(({ kind }) => kind === 'volume');
@@ -109,7 +109,7 @@ export function sourceWith(lists: EngineLists): Source {
   };
 }
 
-/** A cluster with these objects, as one that was asked. */
+/** Returns a restore target with these objects. */
 export function targetWith(lists: EngineLists, more: Partial<Target> = {}): Target {
   const definitions = definitionsOf({ nodes: [node('node1')], ...lists });
   return {
@@ -135,7 +135,7 @@ export function targetWith(lists: EngineLists, more: Partial<Target> = {}): Targ
   };
 }
 
-/** The plan by id. */
+/** Plans a restore, and returns the changes by ID. */
 export function planOf(
   source: Source,
   target: Target,

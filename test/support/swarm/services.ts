@@ -30,10 +30,10 @@ export async function untilRunning(
 }
 
 /**
- * Creates a service of `shell:1` with Docker's own tool and waits until all its tasks run. The tool would do so, too, and
- * then look at them for five seconds more (docker/cli cli/command/service/progress).
+ * Creates a service of `shell:1` with the docker command line, and waits until all its tasks run. Without `--detach`,
+ * docker would wait five seconds longer (docker/cli cli/command/service/progress).
  *
- * @param options of `docker service create`
+ * @param options for `docker service create`
  */
 export async function createService(
   engine: RunningEngine,

@@ -1,10 +1,10 @@
-/** Files beside the Compose file. */
+/** The files that the Compose file refers to. */
 export const SHOP_FILES = {
   'key.txt': 'hush',
   'app.conf': 'name = {{.Service.Name}}\n',
 };
 
-/** A stack that says about all that a Compose file can say to `docker stack deploy` of engine 20.10. */
+/** A stack that uses nearly every Compose option that `docker stack deploy` of engine 20.10 supports. */
 export const SHOP = String.raw`
 version: "3.9"
 services:

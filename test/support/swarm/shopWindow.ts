@@ -42,7 +42,7 @@ const FILES = [
   'i=0; while [ $i -lt 450 ]; do echo $i > /v/logs/line-$(printf %03d $i).log; i=$((i+1)); done',
 ].join('; ');
 
-/** A swarm of one node with a stack that runs and a volume with files, for what is shown of such. */
+/** Starts a single-node swarm with a running stack and a volume with files, for tests of the editor. */
 export async function startShop(): Promise<RunningSwarm & { engine: RunningEngine }> {
   const swarm = await startSwarm(1, { engine: { hostname: 'node1' } });
   const [engine] = swarm.engines;

@@ -3,18 +3,18 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** An engine that answers questions about a swarm of as many services as is said, each with a volume of its own. */
+/** A mock engine of a swarm with any number of services, each with its own volume. */
 export interface StandInEngine {
-  /** As `host` of a cluster's entry. */
+  /** The value for `host` in a cluster's configuration. */
   host: string;
-  /** Paths that were asked for, without the version. */
+  /** The requested paths, without the API version. */
   asked: string[];
-  /** Until then it counts the sizes of its volumes, as an engine with many files does. */
+  /** Releases the response with the volume sizes. Until then it hangs, as on an engine with many files. */
   tellSizes(): void;
   close(): Promise<void>;
 }
 
-/** @param takes milliseconds of each answer */
+/** @param latencyMs the delay of each response */
 export async function standInEngine(services: number, takes = 0): Promise<StandInEngine> {
   const answers = answersOf(services);
   const asked: string[] = [];

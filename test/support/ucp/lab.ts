@@ -7,7 +7,7 @@ import { fromErrorInfo } from '../../../src/core/errors';
 import type { RunningEngine } from '../../../src/sandbox/parts/dockerEngine';
 import type { LabReply, LabRequest } from './labChild';
 
-/** What a call told on its way. */
+/** The phases and log lines that a call reported. */
 export interface Told {
   phases: string[];
   log: string[];
@@ -18,8 +18,7 @@ type Parameters_<N extends Name> = Parameters<Operations[N]>[0];
 type Result<N extends Name> = Awaited<ReturnType<Operations[N]>>;
 
 /**
- * The operations in the network of the engines: controllers answer there at the addresses that their swarm knows, and
- * nowhere else.
+ * Runs operations inside the engines' network, because controllers are only reachable there, at their swarm addresses.
  */
 export class Lab {
   readonly #child: ChildProcess;
@@ -31,7 +30,7 @@ export class Lab {
     child.setMaxListeners(50);
   }
 
-  /** @param at an engine on whose machine it looks around */
+  /** @param at the engine in whose network namespace the operations run */
   static start(at: RunningEngine, options: OperationsOptions): Lab {
     return new Lab(
       fork(join(__dirname, 'labChild.js'), [JSON.stringify(options)], {
@@ -42,7 +41,7 @@ export class Lab {
     );
   }
 
-  /** Calls an operation; `phases` are told as they come. */
+  /** Calls an operation, and records its phases and log lines as they arrive. */
   call<N extends Name>(
     name: N,
     params: Parameters_<N>,

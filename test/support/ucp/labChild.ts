@@ -4,7 +4,7 @@ import { toErrorInfo } from '../../../src/core/errors';
 import type { ErrorInfo } from '../../../src/core/errors';
 import type { RunContext } from '../../../src/core/ports';
 
-/* Runs operations in the network that it was started in, as its parent asks. */
+/* A child process that runs operations for its parent, in the network namespace where it was started. */
 
 export type LabRequest =
   | { type: 'call'; id: number; name: keyof Operations; params: unknown }

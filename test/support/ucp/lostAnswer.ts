@@ -1,11 +1,11 @@
 import { createServer, connect } from 'node:net';
 import { once } from 'node:events';
 
-/** Stands before an engine's socket and loses one answer: the request arrives, and its connection ends. */
+/** A proxy for an engine's socket that drops one response: the request arrives, and then the connection closes. */
 export interface LostAnswer {
-  /** For the entry: `unix://…`. */
+  /** The `unix://…` address for the cluster's configuration. */
   host: string;
-  /** How often an answer was lost. */
+  /** Returns the number of dropped responses. */
   lost: () => number;
   close: () => Promise<void>;
 }
@@ -13,7 +13,7 @@ export interface LostAnswer {
 /**
  * @param to the engine, `unix://…`
  * @param at path of the socket to listen at
- * @param request what the request line of the one holds whose answer is lost
+ * @param request text in the request line whose response is dropped
  */
 export async function loseAnswer(to: string, at: string, request: string): Promise<LostAnswer> {
   let lost = 0;

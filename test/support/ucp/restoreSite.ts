@@ -49,7 +49,7 @@ export class RestoreSite {
     });
   }
 
-  /** The entry, as a configuration file would have it; `fields` come before the usual ones. */
+  /** Returns the cluster as if read from a configuration file. `fields` override the defaults. */
   async cluster(
     fields: Record<string, unknown> = {},
     [main, ...others]: readonly RunningEngine[] = this.engines,
@@ -72,7 +72,7 @@ export class RestoreSite {
     return resolveCluster(config, system, () => Promise.resolve(PASSPHRASE));
   }
 
-  /** Backs up, and names what came into the vault. */
+  /** Creates a backup, and returns a reference to it. */
   async backUp(fields: Record<string, unknown> = {}): Promise<StoredBackup> {
     const cluster = await this.cluster(fields);
     const backup = await stored(this.lab.call('backup', { cluster, origin: { kind: 'manual' } }));
@@ -120,7 +120,7 @@ export function lineOf(plan: RestorePlan, code: string): PlanLine {
   return found;
 }
 
-/** Sums of all files in the product's volumes that its backups hold, from 3.2 on. */
+/** Returns checksums of all files in the volumes that backups of UCP 3.2 and newer contain. */
 export async function volumeSums(engine: RunningEngine): Promise<string> {
   const left = ['ucp-metrics-data', 'ucp-node-certs'];
   const folders = UCP_VOLUMES.filter((name) => !left.includes(name)).map((v) => `${v}/_data`);
@@ -128,7 +128,7 @@ export async function volumeSums(engine: RunningEngine): Promise<string> {
   return run('sh', ['-ec', script, 'sh', ...folders], { cwd: join(engine.dataRoot, 'volumes') });
 }
 
-/** Names of containers that a run leaves only when it went wrong. */
+/** Returns the IDs of containers that remain only after a failed run. */
 export async function runsLeft(engine: RunningEngine): Promise<string> {
   const left = (await containersOf(engine)).filter(({ name }) => name === 'ucp');
   return left.map(({ id }) => id).join('\n');

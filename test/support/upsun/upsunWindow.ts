@@ -4,19 +4,19 @@ import { startUpsunStandIn } from '../../standins/upsun/standIn';
 import type { Backup, UpsunStandIn } from '../../standins/upsun/contract';
 import { type Workbench, openWorkbench } from '../workbench';
 
-/** A window on an empty folder, and a stand-in of the platform that is reached from it. */
+/** An editor window on an empty folder, with an Upsun mock. */
 export interface UpsunWindow {
   upsun: UpsunStandIn;
   workbench: Workbench;
   /** The backups of an environment, newest first. */
   backups(environment: string): Backup[];
-  /** What was asked that way, bodies parsed. */
+  /** Returns the parsed bodies of the matching requests. */
   sent(line: RegExp): unknown[];
-  /** Ends all; then what the stand-in found wrong must be nothing. */
+  /** Stops everything, and asserts that the mock recorded no violations. */
   stop(): Promise<void>;
 }
 
-/** The shop of the sample; its production has a limit of two backups made by hand, and `main` as many. */
+/** Uses the sample shop. Production is limited to two manual backups, and `main` already has two. */
 export async function startUpsunWindow(): Promise<UpsunWindow> {
   const upsun = await startUpsunStandIn({ step: 250 });
   upsun.project(SHOP).settings.data_retention = {

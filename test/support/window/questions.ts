@@ -1,7 +1,7 @@
 import type { Locator, Page } from 'playwright-core';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 
-/** What a window asks and tells: quick picks, input boxes, dialogs and notifications. */
+/** Drives a window's quick picks, input boxes, dialogs and notifications. */
 export class Questions {
   constructor(readonly page: Page) {}
 
@@ -29,7 +29,7 @@ export class Questions {
     const shown = await item.elementHandle();
     const text = await item.innerText();
     await item.click();
-    // The next question may come in the same box, and in the same row: what follows must not meet the old one.
+    // The next question may reuse the same box and row, so wait until this one has gone.
     const isGone = async () => !(await shown.isVisible()) || (await shown.innerText()) !== text;
     await waitFor('the answer to be taken', async () => (await isGone()) || undefined, {
       timeoutMs: 10_000,
@@ -37,29 +37,29 @@ export class Questions {
     });
   }
 
-  /** Ticks entries of a quick pick that takes several, and accepts. */
+  /** Selects entries of a multi-select quick pick, and accepts. */
   async pickMany(labels: readonly (string | RegExp)[]): Promise<void> {
-    // What is pressed before it is there is lost.
+    // Keys pressed before the list appears are lost.
     const several = this.page.locator('.quick-input-widget.show-checkboxes:visible');
     await several.locator('.monaco-list-row').first().waitFor();
     for (const label of labels) await this.offered(label).click();
     await this.page.keyboard.press('Enter');
   }
 
-  /** An input box that says this; unlike a quick pick it has no list. */
+  /** Locates an input box with this text. Unlike a quick pick, it has no list. */
   question(text: string | RegExp = ''): Locator {
     const list = this.page.locator('.quick-input-list:visible');
     return this.quickInput().filter({ hasNot: list, hasText: text });
   }
 
-  /** Types into the input box and accepts with Enter; a box with an error keeps standing. */
+  /** Types into the input box and presses Enter. A box with a validation error stays open. */
   async answer(text: string, { expect = '' }: { expect?: string | RegExp } = {}): Promise<void> {
     const box = this.question(expect);
     await box.locator('.quick-input-box input, .quick-input-box textarea').first().fill(text);
     await this.page.keyboard.press('Enter');
   }
 
-  /** Waits until the input box says something about what was typed, and gives all it says. */
+  /** Waits for a matching validation message, and returns its full text. */
   async questionMessage(expect: string | RegExp): Promise<string> {
     const message = this.question().locator('.quick-input-message').filter({ hasText: expect });
     return (await message.first().innerText()).trim();
@@ -70,8 +70,8 @@ export class Questions {
     const choose = this.page.getByRole('button', { name: 'Choose' });
     const dialog = this.quickInput().filter({ has: choose });
     await dialog.waitFor();
-    // By keys: the next question would show its hover over its own answers where the mouse rests, and leave it there
-    // when the mouse goes as it comes.
+    // Use the keyboard and move the mouse away. Otherwise the next question shows a hover over its own entries, which
+    // can get stuck.
     await this.page.mouse.move(680, 480);
     const timeout = 5_000;
     const enter = async (): Promise<void> => {
@@ -82,7 +82,7 @@ export class Questions {
         .press('Enter', { timeout });
       await dialog.waitFor({ state: 'hidden', timeout });
     };
-    // Where it begins it writes into the box itself, a moment after it is drawn.
+    // The dialog writes its start folder into the box shortly after it appears, so retry.
     for (let attempt = 0; attempt < 12; attempt++) {
       await enter().catch(() => undefined);
       if (!(await dialog.isVisible())) return;
@@ -95,7 +95,7 @@ export class Questions {
     return this.page.locator('.monaco-dialog-box');
   }
 
-  /** Presses a key, again where nothing comes of it: a list has the focus only a moment after its menu has gone. */
+  /** Presses a key until the expected element appears. A list gets the focus only shortly after its menu closes. */
   async pressUntil(key: string, expected: Locator): Promise<void> {
     const press = async () => {
       await this.page.keyboard.press(key);
@@ -114,7 +114,7 @@ export class Questions {
   async answerDialog(button: string | RegExp): Promise<void> {
     const shown = await this.dialog().elementHandle();
     await this.dialog().getByRole('button', { name: button }).click();
-    // Another may stand there at once.
+    // Waits for this very element, because another dialog may open immediately.
     await shown.waitForElementState('hidden');
   }
 
@@ -145,7 +145,7 @@ export class Questions {
     await this.told(text).getByRole('button', { name: button }).first().click();
   }
 
-  /** Puts the notifications away, as Escape does. */
+  /** Hides the notifications by pressing Escape. */
   async hideNotifications(): Promise<void> {
     const toasts = this.page.locator('.notifications-toasts.visible');
     while (await toasts.isVisible()) {

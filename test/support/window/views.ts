@@ -3,7 +3,10 @@ import type { Locator } from 'playwright-core';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 import { Questions } from './questions';
 
-/** The views of the side bar. The window is tall enough for all their rows: those out of sight don't exist. */
+/**
+ * Drives the views of the side bar. The window is tall enough for all rows, because rows out of sight are not in the
+ * DOM.
+ */
 export class Views extends Questions {
   /** Shows the side bar's views by the title of their activity bar icon. */
   async openView(title: string): Promise<void> {
@@ -17,7 +20,7 @@ export class Views extends Questions {
     await this.page.locator('.part.sidebar .pane').first().waitFor();
   }
 
-  /** The text of a view that has nothing to show yet; its links are buttons and anchors in it. */
+  /** Locates the welcome text of an empty view, including its buttons and links. */
   welcome(): Locator {
     return this.page.locator('.part.sidebar .welcome-view-content').first();
   }
@@ -49,14 +52,14 @@ export class Views extends Questions {
     return rows.sort(([a], [b]) => a - b).map(([, text]) => text);
   }
 
-  /** Opens a row, and waits for what is in it: until that has come, a list that is drawn anew closes it again. */
+  /** Expands a row and waits for its children. Until they arrive, a redraw collapses the row again. */
   async expand(view: string, text: string | RegExp): Promise<void> {
     for (let attempt = 0; attempt < 10; attempt++) {
       const row = await this.row(view, text);
       const isOpen = (await row.getAttribute('aria-expanded')) === 'true';
       // A row moves while others above it are filled, and a click may miss it.
       if (!isOpen) await row.locator('.monaco-tl-twistie').click();
-      // Opened while the list was drawn anew, it can stay empty: it is closed, and opened the next time.
+      // A row expanded during a redraw can stay empty, so collapse it and expand it in the next attempt.
       else if (attempt > 0) await row.locator('.monaco-tl-twistie').click();
       const isFilled = async () => (await this.#hasChild(view, text)) || undefined;
       const filled = waitFor(String(text), isFilled, { timeoutMs: 3_000, everyMs: 50 });
@@ -76,10 +79,10 @@ export class Views extends Questions {
   }
 
   /**
-   * Right-clicks a row and picks an entry of its menu. A list that is read anew while the menu is open takes the row
-   * from under it; the command is then called without it and asks for the cluster: it is called again.
+   * Right-clicks a row and picks a menu entry. If the list refreshes while the menu is open, the command runs without
+   * its row and asks for a cluster, so it is retried.
    *
-   * @param expected what the entry brings about
+   * @param expected an element that appears when the command has run
    */
   async contextMenu(
     view: string,
@@ -90,7 +93,7 @@ export class Views extends Questions {
     await this.#onItsRow(entry, () => this.#pickFromMenu(view, text, entry), expected);
   }
 
-  /** Clicks a row's inline icon by its title, again where it was called without its row, as from a menu. */
+  /** Clicks a row's inline icon by its title. Retries like `contextMenu`. */
   async inlineAction(
     view: string,
     text: string | RegExp,
@@ -109,7 +112,7 @@ export class Views extends Questions {
     const question = this.page.getByPlaceholder(/^Select a cluster\b/);
     for (let tries = 1; ; tries++) {
       await call();
-      // One of them may stand in a page's own frame; the other comes to nothing.
+      // Only one of the two appears, and the expected one may be inside a webview's frame.
       await Promise.any([expected, question].map((one) => one.first().waitFor()));
       if (!(await question.isVisible())) return;
       assert.ok(tries < 5, `${title} is called without its row again and again`);
@@ -120,7 +123,7 @@ export class Views extends Questions {
 
   async #pickFromMenu(view: string, text: string | RegExp, entry: string): Promise<void> {
     const item = await this.#openMenu(view, text, entry);
-    // The menu takes the mouse only a moment after it is drawn.
+    // The menu accepts clicks only shortly after it appears.
     for (let clicks = 0; clicks < 50; clicks++) {
       await item.click({ timeout: 5_000 }).catch(() => undefined);
       const isTaken = await item
@@ -138,7 +141,7 @@ export class Views extends Questions {
     await waitFor(
       `the menu of ${String(text)}`,
       async () => {
-        // A page that is still being opened takes the focus, and the menu goes.
+        // A page that is still opening takes the focus, which closes the menu.
         await (await this.row(view, text)).click({ button: 'right' });
         return isOpen();
       },
