@@ -11,25 +11,25 @@ import type {
   WholeAdapter,
 } from '../../src/core/ports';
 
-/** One whose backups come into a vault and are restored from there. */
+/** An adapter whose backups are stored in a vault and restored from it. */
 type Adapter = WholeAdapter | ItemisedAdapter;
 
-/** A running cluster that an adapter's contract is tried on. */
+/** A running cluster to test the adapter contract against. */
 export interface AdapterSubject {
   /** A fresh adapter for the running cluster. */
   adapter(): Adapter;
-  /** A fresh adapter for an address where nobody answers. */
+  /** A fresh adapter for an unreachable address. */
   unreachable(): Adapter;
   /** Secrets in use; none may show in an error. */
   secrets: readonly string[];
-  /** Reads what `backup()` gives; throws when it is not whole. */
+  /** Verifies the output of `backup()`. Throws if it is damaged. */
   check(bytes: Buffer): Promise<SnapshotReport>;
 }
 
 /**
- * What every adapter promises to the core, whatever its system.
+ * Tests the contract that every adapter must fulfil.
  *
- * @param subject asked for once the suite's own hooks have started the cluster
+ * @param subject called after the suite's own hooks have started the cluster
  */
 export function adapterContract(definition: SystemDefinition, subject: () => AdapterSubject): void {
   describe(`the definition of ${definition.id}`, () => {
@@ -70,7 +70,7 @@ export function adapterContract(definition: SystemDefinition, subject: () => Ada
       const status = await adapter.status(context());
       assert.ok(['healthy', 'degraded', 'noLeader'].includes(status.health));
       assert.ok(status.version);
-      // Plain data: it crosses processes.
+      // Must be plain data, because it is sent between processes.
       assert.deepEqual(structuredClone(status), status);
     });
 

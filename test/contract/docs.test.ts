@@ -23,12 +23,12 @@ const pages = [
   ...filesIn('docs', '.md'),
 ];
 
-/** All first groups of a pattern with the flag `g`. */
+/** Returns the first group of each match. The pattern needs the flag `g`. */
 function matches(text: string, pattern: RegExp): string[] {
   return [...text.matchAll(pattern)].map(([, first]) => first ?? '');
 }
 
-/** Without code: what stands there is no link and no title. */
+/** Removes code, which contains no links or headings. */
 function prose(text: string): string {
   return text
     .replace(/^```[\s\S]*?^```$/gm, '')
@@ -38,11 +38,11 @@ function prose(text: string): string {
 
 interface WrittenCommand {
   words: string[];
-  /** In a line of its own; in the middle of a sentence arguments may be left away. */
+  /** True if the command is on its own line. Within a sentence, arguments may be omitted. */
   isWhole: boolean;
 }
 
-/** Every call of the command line in a page, but for what stands for several: `[options]`, `<cluster>`, `…`. */
+/** Finds all commands in a page, except those with placeholders: `[options]`, `<cluster>`, `…`. */
 function commandsIn(text: string): WrittenCommand[] {
   const calls = text.matchAll(/([`"]?)(?<![\w/.-])cluster-backup ((?:"[^"\n]*"|[^|>&;)`\n"])+)/g);
   return [...calls].flatMap(([, quote, call = '']) => {
@@ -60,7 +60,7 @@ function commandsIn(text: string): WrittenCommand[] {
 
 class Understood extends Error {}
 
-/** What the command line has against a call; nothing is run. */
+/** Returns the command line's usage error for a command, without running it. */
 async function problemWith(words: string[], isWhole: boolean): Promise<string | undefined> {
   const program = createProgram({
     cli: () => {
@@ -191,7 +191,7 @@ function leadsSomewhere(page: string, target: string): boolean {
   return anchor === undefined || anchorsOf(file).includes(anchor);
 }
 
-/** As GitHub makes them of headings. */
+/** Returns the anchors that GitHub generates from the headings. */
 function anchorsOf(page: string): string[] {
   return matches(read(page), /^#{1,6} (.+)$/gm).map((heading) =>
     heading

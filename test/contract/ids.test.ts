@@ -77,7 +77,7 @@ describe('ids and package.json', () => {
       words.filter((word) => !known.includes(word)),
       [],
     );
-    // A pattern would find one in the other.
+    // If one value contained another, a pattern would match both.
     const inside = known.filter((word) => known.some((one) => one !== word && one.includes(word)));
     assert.deepEqual(inside, []);
   });

@@ -7,7 +7,7 @@ import { systems } from '../../src/systems/registry';
 const root = join(__dirname, '../../..');
 const source = join(root, 'src');
 
-/** Static imports of a file that stay at run time: module names, or files relative to src. */
+/** Returns a file's static runtime imports: module names, or files relative to src. */
 function importsOf(file: string): string[] {
   const text = readFileSync(join(source, file), 'utf8');
   const found: string[] = [];
@@ -21,7 +21,7 @@ function importsOf(file: string): string[] {
   return found;
 }
 
-/** All that a file imports from beside it, types and what is loaded late too. */
+/** Returns all relative imports of a file, including types and lazy imports. */
 function specifiersOf(file: string): string[] {
   const text = readFileSync(join(source, file), 'utf8');
   return Array.from(text.matchAll(/(?:\bfrom |\bimport\()'(\.[^']+)'/g), ([, name = '']) =>
@@ -29,7 +29,7 @@ function specifiersOf(file: string): string[] {
   );
 }
 
-/** Every file reached from one by static imports. */
+/** Returns all files and modules that the entry file imports statically, directly or not. */
 function reached(entry: string): { files: Set<string>; modules: Set<string> } {
   const files = new Set<string>();
   const modules = new Set<string>();
@@ -88,7 +88,7 @@ describe('the layers', () => {
       return !file.startsWith('sandbox/') && unlimited.test(text);
     });
     assert.deepEqual(found.sort(), [
-      // Files of the system in /proc, our own state, and a configuration that was read before.
+      // These read /proc, our own state, or a configuration that was read before.
       'app/container.ts',
       'systems/swarm/pause/neverPaused.ts',
       'systems/swarm/pause/ownContainer.ts',
@@ -134,7 +134,7 @@ describe('the layers', () => {
       }
       assert.ok(!files.has('systems/consul/adapter.ts'), `${entry} loads an adapter`);
     }
-    // Each costs the start of every window as much as all of the rest.
+    // Each of these would slow down every window's start as much as all other code together.
     const { modules } = reached('extension.ts');
     for (const late of ['zod', 'jsonc-parser']) {
       assert.ok(!modules.has(late), `extension.ts loads ${late}`);
@@ -142,11 +142,11 @@ describe('the layers', () => {
   });
 
   it('load a CommonJS package late only through a file that names its exports', () => {
-    // A bundle gives `default` alone otherwise, which no test of single files would notice.
+    // Otherwise a bundle exports only `default`, which tests of unbundled files would not notice.
     for (const file of all) {
       const text = readFileSync(join(source, file), 'utf8');
       for (const [, name] of text.matchAll(/await import\('([^'.][^']*)'\)/g)) {
-        // These two are no CommonJS.
+        // ES modules are not affected.
         assert.equal(name, 'openpgp', `${file} loads ${name ?? ''}`);
       }
     }

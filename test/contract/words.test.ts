@@ -5,7 +5,7 @@ import ts from 'typescript';
 
 const root = join(__dirname, '../../..');
 
-/** Phrases that made readers stop. CONTRIBUTING.md has the words to use instead. */
+/** Phrases that confused readers. CONTRIBUTING.md has the words to use instead. */
 const RETIRED = [
   'anew',
   'all the same',
@@ -48,7 +48,7 @@ const RETIRED = [
   'begin again',
 ];
 
-/** Their texts are still to be rewritten, and these pages are generated from them. */
+/** Files whose texts are not rewritten yet, and pages generated from them. */
 const TO_COME: readonly string[] = [];
 
 interface Text {

@@ -7,7 +7,7 @@ import { type Workbench, openWorkbench } from '../support/workbench';
 
 const VIEW = 'Clusters';
 
-/** The shortest way through the whole product; `npm test` runs it. */
+/** The shortest path through the whole product. `npm test` runs it. */
 describe('A person with a Consul cluster', function () {
   this.timeout(240_000);
   let consul: RunningConsul;
@@ -65,7 +65,7 @@ describe('A person with a Consul cluster', function () {
     await workbench.page.getByRole('tab', { name: /app∕config∕item-39/ }).waitFor();
     await workbench.runCommand('View: Close Editor');
     await frame.getByRole('button', { name: 'Browse Contents' }).click();
-    // Where the button leads, the person types on.
+    // The button moves the focus, so the user can keep typing.
     await workbench.page.keyboard.type('ITEM-38');
     await grid.getByRole('row', { name: /^kv\/app\/feature\/item-38/ }).hover();
     await grid.getByRole('button', { name: 'More for kv/app/feature/item-38' }).click();

@@ -15,7 +15,7 @@ const UCP_EDITOR = 'UCP or MKE Backup';
 const PASSPHRASE = 'secret12chars';
 const MANY = 3_000;
 
-/** As the product's `--passphrase` does it. */
+/** Encrypts in the same way as UCP's `--passphrase`. */
 async function encryptedByGpg(plain: Buffer): Promise<Buffer> {
   const gpg = await ensureGpg();
   const home = await mkdtemp(join(tmpdir(), 'gpg-'));
@@ -32,7 +32,7 @@ async function encryptedByGpg(plain: Buffer): Promise<Buffer> {
   }
 }
 
-/** A sound backup with a table of many files. */
+/** An intact backup with many files. */
 async function manyFiles(): Promise<Buffer> {
   const tables = Array.from({ length: MANY }, (_, at) => ({
     name: `./ucp-auth-store-data/tables/${String(at).padStart(5, '0')}.db`,
@@ -41,7 +41,7 @@ async function manyFiles(): Promise<Buffer> {
   return tarWith([...ucpMembers(), ...tables]);
 }
 
-/** Relative luminance of a CSS colour, as WCAG 2 has it. */
+/** Relative luminance of a CSS colour, as defined by WCAG 2. */
 function luminance(colour: string): number {
   const [r = 0, g = 0, b = 0] = (colour.match(/[\d.]+/g) ?? []).map(Number).map((v) => {
     const part = v / 255;
@@ -85,7 +85,7 @@ describe('A person with files of backups, and no cluster', function () {
     for (const theme of ['light', 'high-contrast', 'high-contrast-light', 'dark'] as Theme[]) {
       it(`can read one in ${theme}`, async () => {
         await workbench.setTheme(theme);
-        // The page is told of it later than the window.
+        // The page gets the new theme later than the window.
         await page().locator(`body[data-vscode-theme-kind="vscode-${theme}"]`).waitFor();
         const heading = page().getByRole('heading').first();
         const [text, back] = await heading.evaluate((element) => [
@@ -119,7 +119,7 @@ describe('A person with files of backups, and no cluster', function () {
   describe('of UCP or MKE', () => {
     const openWith = async (name: string): Promise<void> => {
       await workbench.openView('Explorer');
-      // The window learns of an extension's editors a while after it is there.
+      // The window registers an extension's editors some time after it opens.
       const question = workbench.page.getByPlaceholder(`Select editor for '${name}'`);
       await waitFor(
         `the editor to be offered for ${name}`,

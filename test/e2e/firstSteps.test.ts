@@ -88,7 +88,7 @@ describe('A person who begins, with a Consul cluster', function () {
     await writeFile(join(workbench.workspace, name), 'a file of somebody');
     await workbench.openFile(name);
     await workbench.openView('Cluster Backup');
-    // It is no snapshot, and opens as text instead: one tab of it is left.
+    // The file is not a snapshot, so it opens as text, in a single tab.
     await workbench.page.locator('.view-lines').getByText('a file of somebody').waitFor();
     const tab = workbench.page.locator('.tab', { hasText: name });
     await waitFor('its one tab', async () => (await tab.count()) === 1 || undefined, {

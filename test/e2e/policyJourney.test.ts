@@ -13,7 +13,7 @@ const VIEW = 'Clusters';
 const CONFIG = 'cluster-backup.jsonc';
 const SCHEDULED = /schedule 2s/;
 
-/** With remarks of a person, who wants to find them again. */
+/** Contains a user's comments, which edits must preserve. */
 const configurationText = (address: string) => `{
   // Kept by the platform team: ask before you change it.
   "vault": "./vault",
@@ -47,11 +47,11 @@ describe('A person with a policy', function () {
   const status = () => workbench.page.locator('.statusbar-item[id$="clusterBackup.state"]');
   const statusIs = async (text: string, kind?: 'warning') => {
     const worn = kind === undefined ? ':not(.warning-kind, .error-kind)' : `.${kind}-kind`;
-    // Both at once: what is so for a moment only is waited for.
+    // Waits for both conditions together, because the state lasts only a moment.
     await status().and(workbench.page.locator(worn)).filter({ hasText: text }).waitFor();
   };
   const configuration = () => readFile(join(workbench.workspace, CONFIG), 'utf8');
-  /** Puts another policy into the configuration, as a person does in its text. */
+  /** Changes the policy in the configuration file, as a user would in the text editor. */
   const writePolicy = async (policy: object) => {
     const text = await configuration();
     const edits = modify(text, ['clusters', 'prod', 'policy'], policy, {});
@@ -77,12 +77,12 @@ describe('A person with a policy', function () {
     await page().getByRole('group', { name: 'Schedule 1' }).getByLabel('One every').focus();
     await key('Tab');
     await key('Tab');
-    // Control+A goes through the editor, and comes back later than what is typed next.
+    // Control+A goes through the editor, and takes effect after the keys that are typed next.
     await key('Home');
     await key('Shift+End');
     await workbench.page.keyboard.type('10');
     await page().getByText('Every day, the newest 10 kept').first().waitFor();
-    // Closed by mistake: what was typed is there again.
+    // The draft survives closing the editor by mistake.
     await workbench.runCommand('View: Close Editor');
     const again = page().getByRole('heading', { name: 'Not saved yet' });
     await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy…', again);

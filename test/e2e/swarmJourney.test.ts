@@ -146,7 +146,7 @@ describe('A person with a Docker swarm', function () {
       .first()
       .waitFor();
     assert.equal(await queue.isChecked(), false);
-    // The focus stays where it was, though the plan was made anew.
+    // The focus is kept although the plan was recomputed.
     assert.ok(await queue.evaluate((element) => element === document.activeElement));
     await workbench.page.keyboard.press('Space');
     const status = page().getByRole('status');

@@ -24,7 +24,7 @@ describe('A person with Docker UCP', function () {
         'cluster-backup.jsonc': JSON.stringify({ vault: './vault', encryption, clusters }),
       },
       env: { PASSPHRASE: 'correct horse battery' },
-      // Its controllers answer there at the addresses that their swarm knows.
+      // Only in this network are the controllers reachable at their swarm addresses.
       network: engine.node.pid,
     });
     await workbench.openView('Cluster Backup');

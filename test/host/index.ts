@@ -6,11 +6,11 @@ import Mocha from 'mocha';
 import { countsOf, fail, noCounts } from '../support/reporter';
 import type { TestCounts } from '../support/reporter';
 
-/** Runs in the extension host: finds the suite's files, runs them, leaves text and counts in files. */
+/** Runs the suite's test files in the extension host, and writes the output and the counts to files. */
 export async function run(): Promise<void> {
   const report = process.env['CLUSTER_BACKUP_TEST_REPORT'];
   const suite = process.env['CLUSTER_BACKUP_TEST_SUITE'];
-  // To run only some of them: by their names, as mocha's own option, or one file.
+  // Optional filters: by title, like mocha's `--grep`, or by file.
   const grep = process.env['CLUSTER_BACKUP_TEST_GREP'];
   const only = process.env['CLUSTER_BACKUP_TEST_FILE'];
   if (report === undefined || suite === undefined) {
@@ -19,7 +19,7 @@ export async function run(): Promise<void> {
   const print = (...args: unknown[]): void => {
     appendFileSync(`${report}.txt`, `${format(...args)}\n`);
   };
-  // The launcher waits for this file: with none, the editor never got here.
+  // The launcher waits for this file to know that the tests have started.
   writeFileSync(`${report}.txt`, '');
   const leave = (counts: TestCounts): void => {
     writeFileSync(report, JSON.stringify(counts));

@@ -8,7 +8,7 @@ import { windowEnvironment } from '../support/isolation';
 import { type TestCounts, fail, noCounts } from '../support/reporter';
 import { type Suite, runSuites } from './suites';
 
-// When the workbench ignores the request to run tests nothing ever happens: hence a deadline.
+// A deadline is needed because the workbench may silently ignore the request to run tests.
 const startDeadlineMs = 120_000;
 const endDeadlineMs = 15 * 60_000;
 
@@ -95,10 +95,10 @@ async function runSuite(suite: Suite): Promise<TestCounts> {
   }
 }
 
-/** The extension as one that the editor does not start by itself, so that its start can be measured. */
+/** Copies the extension without activation events, so that its activation can be measured. */
 async function asleep(folder: string): Promise<string> {
   const extension = join(folder, 'extension');
-  // Copies: of a link the editor does not know whose script it is, and gives it what it needs more slowly.
+  // Not links: the editor can't attribute a linked script to its extension, and provides the API more slowly.
   for (const name of ['dist', 'media', 'package.nls.json']) {
     await cp(join(repositoryRoot, name), join(extension, name), { recursive: true });
   }

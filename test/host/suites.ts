@@ -5,7 +5,7 @@ import type { TestCounts } from '../support/reporter';
 const suites = ['trusted', 'untrusted', 'bench'] as const;
 export type Suite = (typeof suites)[number];
 
-/** Runs the suites named as arguments, all of them otherwise, and ends as mocha does: with the number of failures. */
+/** Runs the suites named as arguments, or all by default. Like mocha, exits with the number of failures. */
 export async function runSuites(
   where: string,
   run: (suite: Suite) => Promise<TestCounts>,

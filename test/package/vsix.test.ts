@@ -37,7 +37,7 @@ describe('The packaged extension', () => {
       if (loaded.has(file)) return;
       const text = await readFile(file, 'utf8');
       loaded.set(file, text.length);
-      // What is loaded late stands in a then().
+      // Lazy imports are inside a then().
       for (const { 1: name = '', index } of text.matchAll(/require\("(\.[^"]+)"\)/g)) {
         const isLate = text.slice(Math.max(0, index - 40), index).includes('then(()=>');
         if (!isLate) await load(join(dirname(file), name));

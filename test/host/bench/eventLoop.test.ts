@@ -13,7 +13,7 @@ import type { Services } from '../../../src/vscode/services';
 import { ofMainThread } from '../../bench/measure';
 import { activatedServices, configure, workspaceFolder } from '../../support/host/services';
 
-// Measured from inside the extension host; the bench that starts this reads what it leaves.
+// Measures inside the extension host. The benchmark that starts this test reads its output file.
 
 const { BENCH_FILE: file = '', BENCH_OUT: out = '' } = process.env;
 
@@ -71,8 +71,8 @@ describe('The extension host under 1 GB', function () {
   });
 
   /**
-   * Longest time for which nothing else could run, ms; the best of four runs, as the editor itself stalls now and then:
-   * it collects its garbage, and starts programs.
+   * Returns the longest event loop block (ms). Takes the best of four runs, because the editor itself sometimes blocks
+   * to collect garbage or start programs.
    */
   const worst = async (run: () => PromiseLike<unknown>): Promise<number> => {
     let least = Infinity;

@@ -26,7 +26,7 @@ describe('Clusters in the editor', function () {
   let services: Services;
   let consul: RunningConsul;
   let tree: ClusterTree;
-  // Each test has its own: what still looks at the one before remembers that there were backups, and misses them.
+  // Each test gets its own vault, because watchers of the previous one would report its backups as missing.
   let tests = 0;
   beforeEach(() => void (tests += 1));
   const vault = () => join(workspaceFolder(), `vault-${tests}`);
@@ -86,7 +86,7 @@ describe('Clusters in the editor', function () {
     const resolved = await services.store.resolve(cluster, services.secrets.stored);
     assert.equal(resolved.connected.secrets.token, 'the-token-itself');
 
-    // The same name at another address finds nothing: a file can't walk off with the token.
+    // The secret is bound to the address, so a configuration file can't send the token elsewhere.
     await configure(services, {
       clusters: {
         added: entry({ address: 'unix:///nobody/consul.sock', token: { secret: 'added.token' } }),
@@ -187,7 +187,7 @@ describe('Clusters in the editor', function () {
     await vscode.commands.executeCommand(commands.labelBackup, node());
     assert.equal(node().backup?.manifest.label, 'renamed');
 
-    // A dry run ends after the plan: nobody is asked, nothing is changed.
+    // A dry run ends after the plan, without questions or changes.
     await consul.request('PUT', '/v1/kv/late', { body: 'x' });
     services.ui = answering({});
     await vscode.commands.executeCommand(commands.planRestore, node());
@@ -243,12 +243,12 @@ describe('Clusters in the editor', function () {
   });
 
   describe('whose vault answers late', () => {
-    /** At least so many: the watched configuration file may cause one more. */
+    /** A minimum: the watched configuration file may cause one more listing. */
     let looks: number;
     let letCome: () => void;
     let undo: () => void;
 
-    /** Holds back what the first looks at the vault have found. */
+    /** Delays the results of the first listings of the vault. */
     async function holdBack(held: number): Promise<void> {
       await configure(services, { clusters: { prod: entry() } });
       const [cluster] = services.store.entries;

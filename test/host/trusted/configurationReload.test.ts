@@ -29,7 +29,7 @@ describe('The configuration in the editor', () => {
   it('is there as it was last written, also where it was being read at that moment', async () => {
     await configure(services, clusters('old'));
     let written: Promise<string[]> | undefined;
-    // The store tells of what it has read before it goes on to the vaults.
+    // The store fires a change event after reading the configuration and before reading the vaults.
     const listener = services.store.onDidChange(() => {
       if (written !== undefined) return;
       const file = join(workspaceFolder(), 'cluster-backup.jsonc');

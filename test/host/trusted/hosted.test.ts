@@ -148,7 +148,7 @@ describe('Backups on a platform, in the editor', function () {
       return new Promise<never>((resolve) => resolve(fake(params) as never));
     }) as Services['client']['call'];
     tree = new ClusterTree(services.store, services.contents, services.hosted, services.standings);
-    // What was known of one before is not known of this one.
+    // Each test uses a new cluster, so that nothing is cached from the previous one.
     const which = ++clusters;
     process.env['UPSUN_CLI_TOKEN'] = 'of the test';
     await configure(services, {
@@ -384,7 +384,7 @@ describe('Backups on a platform, in the editor', function () {
   });
 
   describe('are restored', () => {
-    // Not by the editor's command: the packaged code has pages of its own, which a test can't reach.
+    // Does not use the editor's command, because a test can't reach the pages of the bundled code.
     const begin = (answers: Answers, dryRun = false) => {
       const ui = answering(answers);
       services.ui = ui;
@@ -447,7 +447,7 @@ describe('Backups on a platform, in the editor', function () {
     });
 
     it('from the palette, where only those are offered that can be', async () => {
-      // Without names they are told apart by their time.
+      // Backups without names are identified by their time.
       const time = (backup: HostedBackup) => timeText(backup.created ?? '').slice(0, 16);
       await run(commands.planRestore, { picks: ['shop', time(newest)] });
       assert.deepEqual(ran('planRestore')[0]?.params['source'], {

@@ -37,7 +37,7 @@ describe('An incomplete backup in the editor', () => {
     const backup = entry?.backups[0];
     assert(entry !== undefined && backup !== undefined);
     const item = backupItem({ kind: 'backup', entry, backup }, new Date());
-    // In a narrow side bar all that follows is cut away.
+    // The word must come first, because a narrow side bar cuts off the rest.
     assert(typeof item.label === 'string');
     assert.match(item.label, /^Incomplete: \d{4}-/);
     assert.doesNotMatch(String(item.description), /incomplete/);

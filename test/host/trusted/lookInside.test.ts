@@ -52,7 +52,7 @@ describe('Looking inside a backup', function () {
     return found;
   };
   const argument = () => ({ entry: entry(), backup: entry().backups.at(-1) });
-  /** The backup as its editor has it, for as long as something is done with it. */
+  /** Opens the backup's document while the callback runs. */
   const inside = async (run: (document: BackupDocument) => Promise<unknown>): Promise<void> => {
     const path = entry().backups.at(-1)?.path ?? '';
     const document = new BackupDocument(vscode.Uri.file(path), services, 'consul');
@@ -63,7 +63,7 @@ describe('Looking inside a backup', function () {
       document.dispose();
     }
   };
-  /** Chooses what to do with a thing or a folder of it. */
+  /** Chooses an action for an object or folder of the backup. */
   const choose = (path: string, ...picks: NonNullable<Answers['picks']>) =>
     inside((document) => {
       services.ui = answering({ picks, confirm: true });

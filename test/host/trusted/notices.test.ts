@@ -40,7 +40,7 @@ describe('Notices in a window', () => {
     services = await activatedServices();
   });
   beforeEach(() => {
-    // The journal is shared by all tests: a name of its own each.
+    // All tests share the activity log, so each needs its own cluster name.
     name = `noticed${++count}`;
     focused = true;
     memory = new Map();
@@ -51,7 +51,7 @@ describe('Notices in a window', () => {
     await unconfigure(services);
   });
 
-  /** A window's notices and the person who gets them; memory is shared as between windows. */
+  /** Creates the notifications of one window, and a mock user. Windows share the memento. */
   const open = (presses: string[] = [], settleMs = 0) => {
     const ui = answering({ presses });
     const memento = {
@@ -104,7 +104,7 @@ describe('Notices in a window', () => {
     await until('the next try is known', () => services.runs.of(name)?.id !== first);
     notices.look();
     assert.equal(ui.told.length + other.ui.told.length, 1, 'each try is told');
-    // The status bar says so as well, and stops with the next good run.
+    // The status bar shows the failure too, until the next successful run.
     await until('it stands badly', () => codes().includes('failed'));
     await ended({ state: 'done' });
     await until('it stands well', () => !codes().includes('failed'));

@@ -18,7 +18,7 @@ describe('Passphrases in the editor', () => {
   const encryption = { passphrase: { secret: 'vault.passphrase' } };
   before(async () => {
     services = await activatedServices();
-    // Nothing is asked of the cluster itself here.
+    // These tests send no request to the cluster.
     await configure(services, {
       clusters: { kept: { system: 'consul', address: 'unix:///nobody/consul.sock', encryption } },
     });

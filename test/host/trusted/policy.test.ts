@@ -27,7 +27,7 @@ describe('A policy in the editor', () => {
   const ago = (hours: number) => new Date(Date.now() - hours * HOUR);
   const lay = (of: Partial<LaidDown> & { hours: number }) =>
     layDown(vault(), 'prod', { created: ago(of.hours), check: 'ok', ...of });
-  // Nothing listens there: what is told of the backups does not hang on the cluster.
+  // Nothing listens at this address: the status of backups must not depend on the cluster.
   const cluster = (policy?: unknown) => ({
     system: 'consul',
     address: 'unix:///nobody/consul.sock',
@@ -79,7 +79,7 @@ describe('A policy in the editor', () => {
         'statusBarItem.errorBackground',
       );
       const shown = tooltip(item);
-      // The worst one first, and names are no markup.
+      // The worst cluster comes first, and names are escaped.
       assert.match(shown, /prod \| schedules off, backup missed[^]*prod&#95;1 \| not reachable/);
       assert.match(shown, /5 hours ago/);
       assert.match(
@@ -111,7 +111,7 @@ describe('A policy in the editor', () => {
       const { reveal } = services;
       const revealed: string[] = [];
       services.reveal = async (one) => {
-        // The view itself says so where it does not know the row.
+        // The view itself reports an error if the row is unknown.
         await reveal(one);
         revealed.push(one.config.name);
       };
@@ -137,7 +137,7 @@ describe('A policy in the editor', () => {
       services.ui = ui;
       await vscode.commands.executeCommand(commands.pinBackup, row(old.id));
       assert.match(ui.told.join(), /is pinned\. No policy will delete it/);
-      // The file was written just now: it may be read once more meanwhile, and the list after it.
+      // The configuration was just written, so it and the list may be reloaded meanwhile.
       await until('its row says so', () => /pinned/.test(String(item().description)));
       assert.match(item().contextValue ?? '', /\+pinned/);
       assert.equal((item().iconPath as vscode.ThemeIcon).id, 'pinned');
@@ -161,13 +161,13 @@ describe('A policy in the editor', () => {
         await lay({ hours: 1 }),
       ];
       await configure(services, { clusters: { prod: cluster({ manualCount: 1 }) } });
-      // Nothing goes unasked.
+      // Nothing is deleted without confirmation.
       let ui = answering({ ticks: [undefined], decisions: [undefined] });
       services.ui = ui;
       await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry() });
       assert.match(ui.asked.join(), /Delete 2 backups of cluster "prod"\?[^]* \(\d.* k?B\)/);
       assert.deepEqual(ids(), [c.id, b.id, a.id]);
-      // What is unticked stays.
+      // Unticked backups are kept.
       ui = answering({ ticks: [['first']], decisions: ['Delete 1 Backup'] });
       services.ui = ui;
       await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry() });

@@ -95,14 +95,14 @@ describe('Prune… of backups on a platform', function () {
     rows();
     await until('all four rows', () => rows().length === 4);
 
-    // Nothing goes unasked.
+    // Nothing is deleted without confirmation.
     let ui = await prune({ ticks: [undefined], decisions: [undefined] });
     assert.match(
       ui.asked.join('\n'),
       /Delete 2 backups on the platform of cluster "prod"\?[^]*keeps 2 backups[^]*deletes them permanently/,
     );
     assert.equal(deletions(), 0);
-    // What is unticked stays this time.
+    // Unticked backups are kept this time.
     ui = await prune({ ticks: [[auto(2)]], decisions: ['Delete 1 Backup'] });
     assert.match(ui.told.join(), /Deleted 1 backup of cluster "prod"\.$/);
     assert.deepEqual(there(), [auto(3), auto(4), 'by-hand']);
@@ -150,10 +150,10 @@ describe('Prune… of backups on a platform', function () {
       assert.doesNotMatch(text + spoken + shown, /will be deleted|Deleted at/, name);
       assert.match(shown, why);
     }
-    // Whether it is still so, nobody knows.
+    // With the platform unreachable, the last listing may be outdated.
     await dcos.close();
     const isTold = async () => {
-      // Joins a question that had its answer before.
+      // The refresh may join an earlier request that still succeeded.
       await services.hosted.refresh(entry());
       return services.hosted.of(entry()).error !== undefined;
     };
@@ -161,7 +161,7 @@ describe('Prune… of backups on a platform', function () {
     assert.ok(row(auto(2)));
     const { row: text = '', spoken = '', shown = '' } = row(auto(2)) ?? {};
     assert.doesNotMatch(text + spoken + shown, /will be deleted|Deleted at|Kept/);
-    // A policy that is about the vault says nothing of them.
+    // A policy for the vault does not apply to backups on the platform.
     dcos = await startDcosStandIn();
     process.env[PASSWORD] = dcos.admin.password;
     dcos.keep(auto(2), { timestamp: day(2) });
@@ -176,7 +176,7 @@ describe('Prune… of backups on a platform', function () {
     await configure(services, { clusters: { prod: master() } });
     await prune({ ticks: [undefined], decisions: ['Show Plan'] });
     const text = () => vscode.window.activeTextEditor?.document.getText() ?? '';
-    // A document of that name that was open before is filled anew.
+    // If a document of that name was already open, it is updated a moment later.
     await until('the plan', () => text().includes(auto(3)));
     const shown = text();
     assert.match(shown, /deletes 2 of 4 backups: /);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { editorUi } from '../../../src/vscode/ui';
 
-/** Opens an editor, which takes the focus, and answers what is still asked then. */
+/** Opens an editor, which takes the focus, and then accepts the question that is still open. */
 async function openAndAccept(): Promise<void> {
   const document = await vscode.workspace.openTextDocument({ content: 'takes the focus' });
   await vscode.window.showTextDocument(document);
@@ -14,7 +14,7 @@ describe('A question in the middle of a command', () => {
   afterEach(() => vscode.commands.executeCommand('workbench.action.closeAllEditors'));
 
   it('keeps its list when an editor opens', async () => {
-    // What the editor would take for more than text comes back as it was.
+    // Text that looks like a link or an icon is returned unchanged.
     const item = { icon: 'archive', label: '[one](command:two) $(bug)' };
     const picked = await new Promise((resolve, reject) => {
       editorUi

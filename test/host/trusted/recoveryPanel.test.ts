@@ -65,7 +65,7 @@ describe('The panel of the walk back from lost quorum', () => {
 
   afterEach(() => vscode.commands.executeCommand('workbench.action.closeAllEditors'));
 
-  /** The extension's services, with a person made of answers and clusters made of plain data. */
+  /** The extension's services, with scripted answers and mock clusters. */
   function scripted(answers: Answers) {
     const ui = answering(answers);
     const call = (method: string, params: Call['params']) => {

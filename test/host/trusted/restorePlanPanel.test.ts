@@ -66,7 +66,7 @@ describe('The panel of a restore plan', () => {
     await eventually(() => tabs('one').length === 1);
     await vscode.window.tabGroups.close(tabs('one'));
     assert.equal(await answer, undefined);
-    // Nothing to tell it any more, and nobody to wait for.
+    // After the page is closed, updates are ignored and no decision is awaited.
     page.setOutcome({ kind: 'done' });
     assert.equal(await page.decision(), undefined);
   });
@@ -102,7 +102,7 @@ describe('The panel of a restore plan', () => {
     await eventually(() => shownOnPage('three')?.state === 'busy');
     const choices = { except: ['service/x'] };
     receiveFromPage('three', { type: 'choose', edit: 2, choices });
-    // Too early: it is of former choices.
+    // Ignored, because it refers to the previous choices.
     receiveFromPage('three', { type: 'restore', edit: 0 });
     await eventually(() => shownOnPage('three')?.state === 'planned');
     receiveFromPage('three', { type: 'restore', edit: 1 });

@@ -54,7 +54,7 @@ describe('The panel of a platform’s retention', () => {
   };
   const methods = () => calls.map(({ method }) => method);
 
-  /** A panel of a cluster made of plain data, and a person made of answers. */
+  /** Opens the panel for a mock cluster, with scripted answers. */
   async function open(answers: Answers = {}) {
     const ui = answering(answers);
     const name = `shop${++count}`;
@@ -112,7 +112,7 @@ describe('The panel of a platform’s retention', () => {
     assert.equal(await text(tab.input.modified), plan.after);
     const page = tabs().find(({ label }) => label === `Retention: ${name}`);
     assert.ok(page?.isActive === true && page.group !== tab.group, 'the page is hidden');
-    // Another plan takes the place of the former in the same editor.
+    // A new plan replaces the previous one in the same editor.
     plan = retentionPlan({ after: '{ "count": 4 }' });
     await review(panel);
     await until('the other text', async () => {
@@ -166,7 +166,7 @@ describe('The panel of a platform’s retention', () => {
     assert.equal(panel.shown.problem?.code, 'core.planChanged');
     assert.deepEqual(panel.shown.settings, settings);
     assert.equal(panel.shown.review, undefined);
-    // What was overtaken can't be sent any more.
+    // An outdated plan can't be sent.
     await panel.receive({ type: 'save', on: '1' });
     assert.equal(methods().filter((method) => method === 'writeRetention').length, 1);
   });

@@ -65,7 +65,7 @@ describe('Schedules that the editor runs itself', function () {
     await turn(true);
     await until('backups are made', () => made().length >= 2, LONG);
     const ids = new Set(made().map(({ manifest }) => manifest.id));
-    // The policy lets go of the older ones by itself.
+    // The policy deletes the older backups automatically.
     await until(
       'later ones take their place',
       () => !made().some((b) => ids.has(b.manifest.id)),
@@ -87,7 +87,7 @@ describe('Schedules that the editor runs itself', function () {
       ended.filter(({ state }) => state === 'running'),
       [],
     );
-    // A running one would have begun a backup at the first of these moments, and written that down.
+    // A running schedule would have started and logged a backup at the first of these times.
     await until('two planned moments have gone by without a backup', missedTwo, LONG);
     const later = await services.journal.list();
     assert.deepEqual(

@@ -210,7 +210,7 @@ describe('The editor of backups', () => {
     const extension = vscode.Uri.file(projectFolder);
     const panel = vscode.window.createWebviewPanel('test', 'Test', vscode.ViewColumn.Active);
     panel.webview.options = pageOptions(extension);
-    // The page asks for what is inside only after its script ran and drew the summary.
+    // The page requests the contents only after its script has rendered the summary.
     const asked = new Promise<RowsQuery>((resolve) => {
       panel.webview.onDidReceiveMessage((request: FileRequest) => {
         if (request.type === 'rows') resolve(request.query);

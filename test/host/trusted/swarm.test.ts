@@ -59,7 +59,7 @@ describe('A swarm in the editor', function () {
   };
   const groups = (): SheetNode[] =>
     tree.getChildren(cluster()).filter((node): node is SheetNode => node.kind === 'group');
-  /** Opens a group as a person does, and waits for its objects. */
+  /** Expands a group as a user would, and waits for its objects. */
   const opened = async (id: string): Promise<ItemNode[]> => {
     const group = groups().find((one) => one.menu === `group+${id}`);
     assert.ok(group, `no group ${id}`);
@@ -115,7 +115,7 @@ describe('A swarm in the editor', function () {
       (await opened('volumes')).some(({ item: { name } }) => name === 'late'),
     );
     for (const group of groups()) tree.closed(group);
-    // What was asked while one was open is answered first.
+    // First waits for requests that were made while a group was expanded.
     await services.contents.refresh(entry());
     await engine.docker('volume', 'rm', 'late');
     await services.store.refreshHealth(entry());
@@ -305,7 +305,7 @@ describe('A swarm in the editor', function () {
       await docker('service', 'update', '--detach', '--env-add', 'NEW=1', 'shop_web');
       const [before] = await compare('shop_web');
       assert.doesNotMatch(before ?? '', /NEW=1/);
-      // The editor reads a document that was open already anew a moment later.
+      // The editor reloads an open document a moment later.
       await until('the change on the right', async () => /NEW=1/.test((await sides())[1] ?? ''));
       const { label } = vscode.window.tabGroups.activeTabGroup.activeTab ?? {};
       assert.match(label ?? '', /^shop_web: backup of .* ↔ prod now$/);

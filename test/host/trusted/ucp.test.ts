@@ -97,7 +97,7 @@ describe('UCP and MKE in the editor', function () {
         prod: {
           system: 'ucp',
           host: 'unix:///nowhere.sock',
-          // What was known of one before is not known of this one.
+          // Each test uses a new address, so that nothing is cached from the previous one.
           apiAddress: `https://ucp${++clusters}.example.com`,
           vault: './vault',
         },
@@ -310,7 +310,7 @@ describe('UCP and MKE in the editor', function () {
         called.filter((c) => c.method === 'backup').map(({ params }) => params['label']),
         ['weekly', 'weekly'],
       );
-      // The second time it is there.
+      // The second time, the swarm's entry already exists.
       await backUp(answering(both));
       assert.deepEqual(ran('backup').slice(2), ['prod-swarm', 'prod']);
     });

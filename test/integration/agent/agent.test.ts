@@ -274,12 +274,12 @@ describe('The agent as a process', function () {
     agent = startAgent(at, { args: ['--listen', '0.0.0.0:0'] });
     const [, port = ''] = await agent.says(/Metrics and health: http:\/\/0\.0\.0\.0:(\d+)/);
     await agent.says(WARNING);
-    // What stands behind the port is reached from outside by any name.
+    // When listening on all interfaces, the agent accepts any host name.
     const reply = await fetch(`http://127.0.0.1:${port}/healthz`);
     assert.equal(reply.status, 200);
     assert.equal(await agent.end(), 0);
     agent = startAgent(at);
-    // Said after the warning would be.
+    // This line is printed after the warning would have been.
     await agent.says(/prod: no schedules/);
     assert.doesNotMatch(agent.said(), WARNING);
   });

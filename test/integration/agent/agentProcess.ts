@@ -9,9 +9,9 @@ import type { Workplace } from '../cli/support';
 
 const HOOK_MS = 60_000;
 
-/** A real agent in a process of its own, with all it says. */
+/** A real agent in its own process, with its output. */
 export class AgentProcess {
-  /** Whatever it has printed, in all its lives. */
+  /** @param lines collects the output across restarts */
   static async start(
     at: Workplace,
     env: Record<string, string>,
@@ -47,13 +47,13 @@ export class AgentProcess {
     return this.child.pid;
   }
 
-  /** As a power cut would. */
+  /** Kills the agent without warning, like a power cut. */
   async kill(): Promise<void> {
     process.kill(this.pid, 'SIGKILL');
     await this.child.end;
   }
 
-  /** Asks it to end, and waits until it has. */
+  /** Sends SIGTERM and waits for the agent to exit. */
   stop(): Promise<void> {
     return this.child.stop('SIGTERM');
   }
@@ -81,7 +81,7 @@ export class AgentProcess {
     return values;
   }
 
-  /** Resident memory in bytes, where the system tells it. */
+  /** Resident memory in bytes, if the system reports it. */
   async memory(): Promise<number | undefined> {
     const status = await readFile(`/proc/${this.pid}/status`, 'utf8').catch(() => '');
     const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1];

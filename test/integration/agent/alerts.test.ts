@@ -49,7 +49,7 @@ describe('The alert rules for Prometheus', function () {
           {
             interval: '1m',
             input_series: Object.entries(series).map(([key, values]) => ({ series: key, values })),
-            // None is expected: whichever is there is told.
+            // No alert is expected, so every alert that fires is reported.
             alert_rule_test: [{ eval_time: '30m', alertname: name, exp_alerts: [] }],
           },
         ],

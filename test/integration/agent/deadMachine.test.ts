@@ -31,7 +31,7 @@ describe('The agent beside another machine’s, on one vault', function () {
     await folder.remove();
   });
 
-  /** The lock as a machine holds it that shares nothing with this one but the vault. */
+  /** Creates the lock of another machine that shares only the vault with this one. */
   const lockFromElsewhere = async (): Promise<void> => {
     const cluster = join(at.vault, 'prod');
     await mkdir(join(cluster, '.lock'), { recursive: true });

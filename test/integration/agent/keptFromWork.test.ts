@@ -37,7 +37,7 @@ describe('The agent that is kept from its work', function () {
     await configure({ schedules: [] });
     agent = startAgent(at);
     await agent.says(/prod: no schedules/);
-    // As an update of the extension does, before anything was backed up.
+    // Deletes the program before the first backup, as an update of the extension does.
     await rm(program, { recursive: true });
   });
   after(async () => {

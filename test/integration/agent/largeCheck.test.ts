@@ -18,9 +18,9 @@ const PASSPHRASE = 'nine slow barges under the bridge';
 const SECRET = 'CLUSTER_BACKUP_SECRET_BACKUPS';
 /** About 56 MB as a file, 112 MB of records. */
 const SHAPE = { keys: 100_000, valueBytes: 1024 };
-/** Megabytes a second: the check lasts for seconds on the fastest machine, too. */
+/** Megabytes per second. Makes the verification take seconds even on a fast machine. */
 const RATE = 10;
-/** Between two questions (ms). */
+/** Pause between two requests. */
 const PAUSE = 10;
 
 describe('The agent while it checks a large backup', function () {
@@ -83,7 +83,7 @@ describe('The agent while it checks a large backup', function () {
       const vault = openFolderVault({ folder: at.vault, clock: { now: () => new Date() } });
       const found = async () => (await vault.list('prod'))[0]?.manifest.verification;
       agent = startAgent(at);
-      // Who waits long for a first answer asks again so late that the check may be through.
+      // Waits for the server first. Otherwise the retry delay could outlast the verification.
       await agent.says(/Metrics and health/);
       await waitFor('the check to begin', () => isRunning(agent), { ...PATIENCE, everyMs: PAUSE });
 
@@ -101,7 +101,7 @@ describe('The agent while it checks a large backup', function () {
       }
       const took = performance.now() - began;
       assert.equal((await found())?.result, 'ok');
-      // Whatever else this machine has to do: none of them waited until the check was through.
+      // Even on a busy machine, no request may wait for the whole verification.
       const figures = `${answers} answers in ${took.toFixed()} ms, the longest after ${longest.toFixed()} ms`;
       assert.ok(answers >= 5 && longest < took / 2, figures);
     });

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 
-/** What the tests of the agent ask of the list of backups. */
+/** The fields of the backup list that the agent's tests read. */
 export const listed = z.object({
   backups: z.array(
     z.object({

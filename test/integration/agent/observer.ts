@@ -4,7 +4,7 @@ import type { Vault } from '../../../src/core/ports';
 import { heldPlainly } from './plainModel';
 import type { Made } from './plainModel';
 
-/** Sees every backup that ever came into a vault, and whether one went that the plain model holds. */
+/** Records every backup that appears in a vault, and detects deletions that the reference model forbids. */
 export class Observer {
   readonly seen = new Map<string, Backup>();
   readonly wrong: string[] = [];
@@ -17,7 +17,7 @@ export class Observer {
     private readonly schedules: readonly { seconds: number; count: number }[],
   ) {}
 
-  /** Backups by schedules, oldest first. */
+  /** Scheduled backups, oldest first. */
   scheduled(): Made[] {
     return [...this.seen.values()]
       .filter(({ manifest }) => manifest.origin.kind === 'schedule')
@@ -39,7 +39,7 @@ export class Observer {
     await this.look();
   }
 
-  /** What the vault holds now. */
+  /** Lists the vault's current backups. */
   async look(): Promise<Backup[]> {
     for (let attempt = 1; ; attempt++) {
       const there = await this.vault.list(this.cluster);
@@ -47,7 +47,7 @@ export class Observer {
       const ids = new Set(there.map(({ manifest }) => manifest.id));
       const gone = [...this.held()].filter((id) => !ids.has(id));
       if (gone.length === 0) return there;
-      // One may have come and another gone while the folder was read: then the next look sees it.
+      // One backup may have been added and another deleted during the listing. The next listing shows it.
       if (attempt < 5) await delay(100);
       else {
         this.wrong.push(`${new Date().toISOString()}: ${gone.join(', ')} went, and is held`);

@@ -29,7 +29,7 @@ describe('The agent with --once', function () {
   const configure = (policy: Record<string, unknown>, more: Record<string, unknown> = {}) =>
     at.configure({ prod: { system: 'consul', address: consul.address, policy }, ...more });
   const backups = async () => listed.parse(await at.json(['list'])).backups;
-  // Once a year: no planned moment comes between one run and the next, as one of each hour might.
+  // A yearly schedule, so that no scheduled time falls between two runs.
   const once = (env: Record<string, string> = {}) => at.run(['agent', '--once', '--json'], env);
 
   it('does what is due, prunes, and ends', async () => {

@@ -1,11 +1,11 @@
-/** A backup that a schedule made, as the plain model sees it. */
+/** A scheduled backup in the reference model. */
 export interface Made {
   id: string;
   /** Milliseconds since 1970. */
   created: number;
 }
 
-/** What a policy of seconds holds, told as plainly as it can be, from nothing that the product decides with. */
+/** Returns the IDs that a policy with intervals in seconds keeps. Shares no code with the product. */
 export function heldPlainly(
   made: readonly Made[],
   schedules: readonly { seconds: number; count: number }[],

@@ -20,11 +20,11 @@ import { silentLog } from '../operations/support';
 import { AgentProcess } from './agentProcess';
 import { Observer } from './observer';
 
-/** How long the agent lives in all; shorter only while working on this test. */
+/** The agent's total run time. Shorten it only while working on this test. */
 const SECONDS = Number(process.env.CLUSTER_BACKUP_TEST_AGENT_SECONDS ?? 300);
-/** What a busy machine may take for anything (ms). */
+/** Timeout for any step on a busy machine. */
 const PATIENCE = 60_000;
-/** After it was out, the agent has to start, to clear up, or to wait until it tries again (ms). */
+/** Time after an outage for the agent to start, clean up or retry. */
 const RECOVERY = 30_000;
 
 const TOKEN = '8d1f0e7c-6b5a-4f93-8e2d-1c0b9a8f7e6d';
@@ -171,7 +171,7 @@ describe('The real agent', function () {
     await restarted('killed');
     await until(1);
 
-    // Whatever it was at is done, and nothing goes any more: the agent has caught up.
+    // Waits until the agent has caught up, with nothing left to verify or prune.
     await waitFor(
       'nothing to be pruned or checked',
       async () => {
@@ -193,12 +193,12 @@ describe('The real agent', function () {
     await observed.stop();
     assert.match(lines.at(-1) ?? '', /The agent has stopped/, lines.slice(-5).join('\n'));
 
-    // What is there: what the product decides, and what the plain model holds of all that ever was.
+    // Compares the vault with the product's decision and with the reference model.
     const there = await vault.list('prod');
     assert.deepEqual(observed.wrong, []);
     const { decisions } = decide(POLICY, there.map(policyBackup), new Date());
     const going = decisions.filter(({ keep }) => !keep).length;
-    // One that was made while the agent was told to end is pruned after by the next one.
+    // If a backup was made during shutdown, pruning is left to the next agent.
     assert.ok(going <= 1, `${going} should have gone`);
     const scheduled = there.filter(({ manifest }) => manifest.origin.kind === 'schedule');
     const ids = scheduled.map(({ manifest }) => manifest.id);
@@ -216,7 +216,7 @@ describe('The real agent', function () {
       'of two made by hand the newer one is kept',
     );
 
-    // Each planned moment has one backup, but where the agent or the cluster was away.
+    // Each scheduled time has one backup, except during outages of the agent or the cluster.
     const made = observed.scheduled();
     const key = policyKey({ vault: at.vault, name: 'prod' });
     const moments = made.map(({ created }) => dueOf(POLICY, key, [], new Date(created))?.since);
@@ -230,7 +230,7 @@ describe('The real agent', function () {
     const least = (finish - began - away) / 5000 / 2;
     assert.ok(made.length >= least, `${made.length} backups, of ${least} at the very least`);
 
-    // All that is there opens and is whole; most were checked by the agent itself.
+    // All backups decrypt and are intact. The agent itself verified most of them.
     for (const { manifest } of there) {
       assert.notEqual(manifest.verification?.result, 'damaged', manifest.id);
       const verified = await at.run(['verify', manifest.id], env);
@@ -262,12 +262,12 @@ describe('The real agent', function () {
     );
     const done = backups.filter(({ state }) => state === 'done').map(({ backupId }) => backupId);
     const untold = made.filter(({ id }) => !done.includes(id));
-    // Killed between the last step of a backup and its last line.
+    // The agent may have been killed after finishing a backup but before logging it.
     assert.ok(untold.length <= outages.length, `${untold.length} were made and not told`);
     assert.ok(byAgent.some(({ kind, state }) => kind === 'verify' && state === 'done'));
     assert.ok(byAgent.some(({ kind, state }) => kind === 'prune' && state === 'done'));
 
-    // Nothing half, nothing secret.
+    // No partial files and no secrets are left.
     const known = new Set(there.map(({ path }) => path.slice(path.lastIndexOf('/') + 1)));
     const odd = (await at.vaultFiles()).filter(
       (name) => !known.has(name) && !/\.json$|^vault\.|^README/.test(name),
@@ -290,7 +290,7 @@ describe('The real agent', function () {
   });
 });
 
-/** Something changes in the cluster all the time. What is refused while it is away is left out. */
+/** Changes the cluster continuously. Writes that fail during an outage are ignored. */
 async function writeKeys(consul: RunningConsul, signal: AbortSignal): Promise<void> {
   for (let index = 0; !signal.aborted; index++) {
     const body = `value ${index} `.repeat(20);
@@ -299,7 +299,7 @@ async function writeKeys(consul: RunningConsul, signal: AbortSignal): Promise<vo
   }
 }
 
-/** Reads what the agent tells while it can answer, and says whether that makes sense. */
+/** Samples the agent's metrics while it is running, and checks that they are plausible. */
 async function watchMetrics(agent: () => AgentProcess | undefined, signal: AbortSignal) {
   const memory: number[] = [];
   let samples = 0;
@@ -313,7 +313,7 @@ async function watchMetrics(agent: () => AgentProcess | undefined, signal: Abort
       const of = (name: string) => metrics.get(`cluster_backup_${name}{cluster="prod"}`);
       const backups = of('backups');
       if (backups !== undefined) {
-        // All that the policy holds, one more at the moment, and one that is being replaced.
+        // All that the policy keeps, plus a new one and one that is being replaced.
         assert.ok(backups <= 6 + 4 + 3 + 2 + 3, `${backups} backups`);
         assert.equal(of('damaged_backups'), 0);
         assert.ok((of('last_success_timestamp_seconds') ?? 0) * 1000 <= Date.now());
@@ -331,7 +331,7 @@ async function watchMetrics(agent: () => AgentProcess | undefined, signal: Abort
 
 let handmade = 0;
 
-/** A backup by a person, who tries again where the agent is at it just then. */
+/** Makes a manual backup, and retries while the agent has the lock. */
 async function byHand(at: Workplace, env: Record<string, string>): Promise<void> {
   const label = `by-hand-${++handmade}`;
   const deadline = Date.now() + PATIENCE;
@@ -343,7 +343,7 @@ async function byHand(at: Workplace, env: Record<string, string>): Promise<void>
   }
 }
 
-/** Where more time passed without a backup than a busy machine explains: two intervals and as much again. */
+/** Finds gaps between backups that a busy machine can't explain: more than four intervals. */
 function gapsOf(times: readonly number[], began: number): { from: number; to: number }[] {
   return times.flatMap((to, index) => {
     const from = times[index - 1] ?? began;

@@ -15,13 +15,14 @@ export interface Told {
 export interface Receiver {
   origin: string;
   told: Told[];
-  /** Waits for an event of that kind at that path; gives its body. */
+  /** Waits for an event of that kind at that path, and returns its body. */
   event(path: string, kind: string): Promise<Record<string, unknown>>;
   close(): Promise<void>;
 }
 
 /**
- * `/slow` never answers, `/failing` answers with 500, `/redirect` leads to `/elsewhere`; all else is taken.
+ * `/slow` never responds, `/failing` responds with 500, and `/redirect` redirects to `/elsewhere`. All other paths
+ * succeed.
  *
  * @param tls certificate and key
  */

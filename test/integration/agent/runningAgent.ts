@@ -5,24 +5,24 @@ import { waitFor } from '../../../src/sandbox/parts/wait';
 import { parseMetrics } from '../../unit/agent/exposition';
 import type { Workplace } from '../cli/support';
 
-/** Generous: other tests run beside these. */
+/** Generous, because other tests run at the same time. */
 export const PATIENCE = { timeoutMs: 150_000 };
 
 /** A running `cluster-backup agent`. */
 export interface RunningAgent {
   child: ChildProcess;
-  /** All that it has said so far. */
+  /** Returns the output so far. */
   said(): string;
-  /** Waits for words on stderr. */
+  /** Waits for a match on stderr. */
   says(pattern: RegExp): Promise<RegExpExecArray>;
-  /** Asks its address. */
+  /** Sends an HTTP request to the agent. */
   ask(path: string): Promise<{ status: number; text: string }>;
   metric(name: string, labels?: string): Promise<number | undefined>;
-  /** Ends it; gives its exit code. */
+  /** Stops the agent and returns its exit code. */
   end(signal?: NodeJS.Signals): Promise<number | null>;
 }
 
-/** Starts the agent of a workplace, listening on a port that is free. */
+/** Starts an agent for the workspace, listening on a free port. */
 export function startAgent(
   at: Workplace,
   options: { env?: Record<string, string>; args?: string[] } = {},

@@ -11,7 +11,7 @@ import type { Receiver } from './receiver';
 import { PATIENCE, startAgent } from './runningAgent';
 import type { RunningAgent } from './runningAgent';
 
-/** Far more than there are threads for files. */
+/** Far more than the threads for file calls. */
 const CLUSTERS = 100;
 
 describe('The agent whose vault falls silent', function () {
@@ -39,8 +39,8 @@ describe('The agent whose vault falls silent', function () {
   });
 
   /**
-   * As long as a file is there, no call into the vault comes back, as on a share whose server has died. Each is a byte in
-   * that file.
+   * Writes a script that makes all calls into the vault hang while a marker file exists, as on a share whose server has
+   * died. Each call appends a byte to that file.
    */
   async function hangs(): Promise<string> {
     const script = join(folder.path, 'hangs.cjs');

@@ -22,11 +22,11 @@ import { PATIENCE } from './runningAgent';
 const TOKEN = '3c0d4b51-7a7e-4f0c-9a53-6f0e2b1d7c94';
 const SECRET = 'CLUSTER_BACKUP_SECRET_PROD_TOKEN';
 const UNIT = 'cluster-backup-agent';
-/** An account that every Debian has, and that may do nothing special. */
+/** An unprivileged account that every Debian has. */
 const ACCOUNT = { name: 'daemon', id: 1 };
-/** Where things lie on the machine of systemd. */
+/** Paths on the systemd machine. */
 const THERE = { node: '/srv/node', program: '/srv/program', place: '/srv/place' };
-/** Its folder is the account's own: nothing but the unit forbids to write there. */
+/** The account owns the folder, so only the unit prevents writing to it. */
 const HOOK =
   'echo yes > home/state/inside; echo yes > beside-the-vault || echo no > home/state/refused; ' +
   'echo yes > home/state/through';
@@ -48,7 +48,7 @@ describe('The agent as a service of systemd', function () {
     ends.push(() => proxy.close());
     port = await freePort();
     const here = { program: join(folder.path, 'program'), place: join(folder.path, 'place') };
-    // For every account, however this clone was made.
+    // Makes the copy readable for every account, whatever the modes of this clone.
     const copy = 'umask 022; cp -r --no-preserve=mode "$1" "$2"';
     await run('sh', ['-ec', copy, 'copy', join(repositoryRoot, 'dist'), here.program]);
     at = new Workplace(here.place, { [SECRET]: TOKEN });
@@ -81,7 +81,7 @@ describe('The agent as a service of systemd', function () {
   const inShell = (script: string, ...args: string[]) =>
     machine.run('sh', '-ec', script, 'sh', ...args);
 
-  /** Prints a unit there and does what its comments say. */
+  /** Generates a unit on that machine and follows the instructions in its comments. */
   const install = async (...args: string[]): Promise<string> => {
     const unit = await machine.run(
       ...(['env', `CLUSTER_BACKUP_HOME=${THERE.place}/home`, THERE.node] as const),

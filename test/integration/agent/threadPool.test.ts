@@ -33,9 +33,9 @@ describe('The agent beside dead shares', function () {
     await folder.remove();
   });
 
-  /** An agent that makes backups, in which file calls began to hang a moment ago. */
+  /** Starts an agent that makes backups, and then makes its file calls hang. */
   async function hangingAgent(name: string): Promise<RunningAgent> {
-    // What opens a pipe that nobody writes to hangs as in a dead share.
+    // Opening a pipe without a writer hangs like a dead share.
     const pipe = join(folder.path, name);
     await promisify(execFile)('mkfifo', [pipe]);
     const hang = `${pipe}.cjs`;
@@ -65,7 +65,7 @@ describe('The agent beside dead shares', function () {
   it('goes on while more file calls hang than Node has threads for, and ends when it is told to', async () => {
     const running = await hangingAgent('first');
     const before = await done(running);
-    // One may have been on its last step, without any more file to ask for.
+    // One backup may have been at its last step, needing no more file calls.
     const more = async () => (await done(running)) > before + 2 || undefined;
     await waitFor('further backups', more, PATIENCE);
     assert.equal(running.child.exitCode, null);
@@ -78,7 +78,7 @@ describe('The agent beside dead shares', function () {
     await endsAs('SIGTERM', running, () => running.child.kill('SIGTERM'));
   });
 
-  /** Stops an agent, does something again and again, and holds which signal was its end. */
+  /** Stops an agent, repeats an action until it exits, and asserts which signal ended it. */
   async function endsAs(
     signal: NodeJS.Signals,
     { child }: RunningAgent,

@@ -18,7 +18,7 @@ import { silentLog } from '../operations/support';
 import { AgentProcess } from './agentProcess';
 import { Observer } from './observer';
 
-/** How long the two work side by side (ms). */
+/** How long both agents run. */
 const TOGETHER = 60_000;
 const PATIENCE = 60_000;
 const SCHEDULES = [
@@ -50,7 +50,7 @@ describe('Two agents on one vault', function () {
   let consul: RunningConsul;
   let proxy: FaultProxy;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  /** Of two machines: one vault, a journal each. */
+  /** Two machines with a shared vault and separate activity logs. */
   let places: [Workplace, Workplace];
   const agents: AgentProcess[] = [];
   let observed: Observer | undefined;
@@ -109,7 +109,7 @@ describe('Two agents on one vault', function () {
     const made = observer.scheduled();
     assert.ok(made.length >= planned / 2, `${made.length} of ${planned}`);
 
-    // Whoever has the lock is killed in the middle of a backup.
+    // Kills the agent that has the lock in the middle of a backup.
     const isSnapshot = (method: string, path: string) =>
       method === 'GET' && path.startsWith('/v1/snapshot');
     const asked = () =>
@@ -120,7 +120,7 @@ describe('Two agents on one vault', function () {
     const holder = await waitFor(
       'one of them to hold the lock in the middle of a backup',
       async () => {
-        // One that was under way already is not held up, and would be done before it is killed.
+        // A backup that had already started is not delayed, and would finish before the kill.
         if (asked() === before) return undefined;
         const writing = (await places[0].vaultFiles()).some((name) => name.includes('.partial'));
         const { pid, purpose } = holderShape.parse(JSON.parse(await readFile(lock, 'utf8')));
@@ -138,7 +138,7 @@ describe('Two agents on one vault', function () {
       () => observer.scheduled().some(({ created }) => created > killed) || undefined,
       { timeoutMs: PATIENCE },
     );
-    // As long as a lock without a heartbeat counts at most, and as long again for a busy machine.
+    // Twice the time after which a lock without a heartbeat expires, to allow for a busy machine.
     const first = observer.scheduled().find(({ created }) => created > killed);
     assert.ok(
       first && first.created - killed < 30_000,
@@ -154,7 +154,7 @@ describe('Two agents on one vault', function () {
     const moments = times.map((time) => Number(dueOf(POLICY, key, [], new Date(time))?.since));
     assert.equal(new Set(moments).size, moments.length, 'a moment has two backups');
 
-    // No backup was checked by both at once, nor twice within the time that the policy asks for.
+    // No backup was verified by both at once, or twice within the policy's interval.
     const each = await waitFor(
       'the journal to know that the killed one runs no more',
       async () => {
@@ -179,7 +179,7 @@ describe('Two agents on one vault', function () {
           .map(({ kind, state }) => `${kind} ${state}`),
     );
     assert.deepEqual(ofLiving, [], 'nothing but the killed one ended otherwise');
-    // A check goes on beside a backup: it may have been cut off with it.
+    // A verification runs in parallel with a backup, so it may have been interrupted too.
     assert.deepEqual(
       ofKilled.filter((end) => end !== 'verify interrupted'),
       ['backup interrupted'],

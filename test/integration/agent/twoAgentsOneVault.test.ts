@@ -36,7 +36,7 @@ interface Living {
   disk: Disk;
 }
 
-/** A vault, a clock, and as many agents as one likes, each with a vault of its own over the same folder. */
+/** A clock and any number of agents, each with its own vault instance on the same folder. */
 class Town {
   readonly machine = new Machine(START);
   readonly living = new Map<string, Living>();
@@ -72,7 +72,7 @@ class Town {
       .catch((error: unknown) => this.ended(name, `ended: ${String(error)}`));
   }
 
-  /** It ends here and now, wherever it is. */
+  /** Kills the agent immediately, at whatever step it is. */
   kill(name: string): void {
     const living = this.living.get(name);
     if (living === undefined) return;
@@ -164,7 +164,7 @@ async function leaveDeadBehind({ folder, living }: Town): Promise<void> {
   if (living.size < 2) await leaveAsDead(join(folder, CLUSTER), 'killed');
 }
 
-/** Every planned moment from one time up to another: every six hours of UTC, with its part of the jitter. */
+/** Returns the scheduled times in a range: every six hours in UTC, plus jitter. */
 function momentsBetween(from: number, to: number): number[] {
   const moments: number[] = [];
   for (let time = START - DAY; time < to; time += HOUR) {
@@ -197,7 +197,7 @@ describe('two agents, one vault, for a month', function () {
     town.start('left');
     town.start('right');
     await town.runUntil(at(5));
-    // It dies while it writes; the other one goes on in its place.
+    // An agent dies while writing, and the other one takes over.
     for (const living of town.living.values()) living.disk.dies = { of: 'commit:', after: 1 };
     await town.runUntil(at(5) + 12 * HOUR);
     assert.equal(town.living.size, 0, 'each died at its next backup');
@@ -231,7 +231,7 @@ describe('two agents, one vault, for a month', function () {
     );
     const expected = [
       ...momentsBetween(START, at(5)),
-      // Both died at the next one: it is made up for by the one that was started next, and so is that of two days.
+      // Both died at the next backup. The next agent catches up on it, and also after the two-day outage.
       at(5) + 12 * HOUR,
       ...momentsBetween(at(5) + 12 * HOUR, at(20)),
       at(22),

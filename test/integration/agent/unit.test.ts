@@ -24,7 +24,7 @@ const metadata = z.strictObject({
   labels: z.strictObject({ 'app.kubernetes.io/name': z.literal('cluster-backup-agent') }),
   annotations: z.record(z.string(), z.string()).optional(),
 });
-/** As the API of Kubernetes has them: what stands in none of these would be refused there, or dropped. */
+/** Follows the Kubernetes API, which would reject or drop any other field. */
 const kinds = {
   ConfigMap: z.strictObject({
     apiVersion: z.literal('v1'),
@@ -101,7 +101,7 @@ describe('The agent as a service, printed', function () {
       await mkdir(units);
     });
 
-    /** What the real systemd has to say of a unit: nothing, when all is well. */
+    /** Returns the output of the real `systemd-analyze verify`, which is empty for a valid unit. */
     const verified = async (text: string, ...args: string[]): Promise<string> => {
       const file = join(units, 'cluster-backup-agent.service');
       await writeFile(file, text);
@@ -317,7 +317,7 @@ describe('The agent as a service, printed', function () {
       ]);
       for (const [kind, shape] of Object.entries(kinds)) shape.parse(of(kind)[0]);
 
-      // kubectl reads it into its own types and prints them: what it does not know is lost on the way.
+      // kubectl parses the object into its own types and prints it again, which drops unknown fields.
       const throughKubectl = async (deployment: unknown): Promise<unknown> => {
         const input = JSON.stringify(deployment);
         const args = ['set', 'env', '--local', '-f', '-', '-o', 'json', 'ADDED=1'];
@@ -384,7 +384,7 @@ const deploymentShape = z.looseObject({
   }),
 });
 
-/** Without what is empty, as programs written in Go print it. */
+/** Removes empty values, as Go programs do when they print JSON. */
 function withoutNothing(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutNothing);
   if (typeof value !== 'object' || value === null) return value;

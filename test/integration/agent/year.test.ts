@@ -4,7 +4,7 @@ import { live, missed } from './year/life';
 import { lives } from './year/lives';
 
 describe("a year of an agent's life", function () {
-  // Seconds where the machine is quick; the limit is for one that is not.
+  // Takes seconds on a fast machine. The timeout is for a slow one.
   this.timeout(600_000);
 
   for (const { name, ...year } of drawnStories(lives)) {

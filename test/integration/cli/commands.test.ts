@@ -152,7 +152,7 @@ describe('The command line against a real Consul', function () {
     const object = vendorObject.parse(JSON.parse(json.out));
     assert.equal(object.StatsKV, null);
     assert.equal(object.Meta.Index, manifest.snapshot?.index);
-    // Consul's own words, as far as this version has them.
+    // Compares with Consul's own output, as far as this version prints it.
     const own = await run(consul.program, ['snapshot', 'inspect', path]);
     assert.match(own, new RegExp(`^ ?ID +${object.Meta.ID}$`, 'm'));
     assert.match(own, new RegExp(`^ ?Size +${object.Meta.Size}$`, 'm'));
@@ -188,7 +188,7 @@ describe('The command line against a real Consul', function () {
       ['consul-1.8-minimal.snap', 'consul-1.8-minimal.inspect.json'],
     ] as const;
     if (!(await exists(fixtures))) {
-      // Without them: one text, whichever way it is asked for.
+      // Without those flags, both ways of asking print the same text.
       const { path, manifest } = await create();
       const flags = ['--format', 'json', '--kvdetails'];
       const one = await at.run(['inspect', manifest.id, ...flags]);
@@ -224,7 +224,7 @@ describe('The command line against a real Consul', function () {
     assert.equal(document.storedSha256, undefined);
     const line = shapes.errorLine.parse(JSON.parse(damaged.err));
     assert.equal(line.code, document.verification.code);
-    // It is kept in the manifest.
+    // The result is stored in the manifest.
     const { backups } = shapes.list.parse(await at.json(['list']));
     assert.equal(backups[0]?.manifest.verification?.result, 'damaged');
 
@@ -292,9 +292,9 @@ describe('The command line against a real Consul', function () {
     await mkdir(join(at.vault, 'prod'), { recursive: true });
     const dropped = join(at.vault, 'prod', 'from-elsewhere.snap');
     await copyFile(path, dropped);
-    // A file that may still be copied is left alone.
+    // Waits, because a file that may still be being copied is ignored.
     await delay(2_500);
-    // Named before it was ever listed.
+    // The file can be named before it was ever listed.
     const { backup } = shapes.show.parse(await at.json(['show', 'from-elsewhere.snap']));
     assert.equal(backup.manifest.origin.kind, 'adopted');
     assert.equal(shapes.list.parse(await at.json(['list', 'prod'])).backups.length, 2);

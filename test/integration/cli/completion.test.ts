@@ -14,7 +14,7 @@ import { Workplace } from './support';
 const TAB = '\t';
 const TO_THE_BEGINNING = '\x01';
 
-/** How a shell is started without the settings of who tests, and how it takes the completion. */
+/** How to start each shell without the user's settings, and how to load the completion. */
 const SHELLS = {
   bash: {
     start: 'bash --norc --noprofile -i',
@@ -37,7 +37,7 @@ describe('Completion by the shells themselves', function () {
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let env: Record<string, string>;
-  /** What is typed before the Tab, and the word that has to stand there afterwards. */
+  /** The text typed before Tab, and the expected completion. */
   let cases: [typed: string, word: string][];
 
   before(async () => {
@@ -79,7 +79,7 @@ describe('Completion by the shells themselves', function () {
 
   for (const [name, { start, setup }] of Object.entries(SHELLS)) {
     it(name, async () => {
-      // What the Tab has made of the line is printed by the shell: `echo` is put before it.
+      // Puts `echo` before the line, so that the shell prints the completed text.
       const lines = cases.map(
         ([typed]) => `cluster-backup ${typed}${TAB}${TO_THE_BEGINNING}echo '=>' \n`,
       );

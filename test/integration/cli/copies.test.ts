@@ -119,13 +119,13 @@ describe('Copies by the command line', function () {
     const seen = await bare.run(['inspect', path, ...OPENED]);
     assert.equal(seen.code, 0, seen.err);
 
-    // The configuration came back, and the vault did not.
+    // The configuration was recovered, but the vault was not.
     const again = await place('three', { copies: [bucket] });
     const plan = await again.run(['restore', id, '--to', 'prod', '--dry-run']);
     assert.equal(plan.code, 0, plan.err);
     assert.match(plan.err, /Using the copies at/);
 
-    // The disk of the vault is gone, and everything else is as it was.
+    // Only the vault's disk is lost.
     await rm(at.vault, { recursive: true });
     for (const args of [['list'], ['show', id], ['verify', id], ['export', id, '-']]) {
       const { code, out, err } = await at.run(args);
@@ -203,7 +203,7 @@ describe('Copies by the command line', function () {
         before = seen.size;
         const isKilled = () => seen.size > before;
         const { child, result } = at.start(['copy', 'prod', '--to', address(way.address)]);
-        // The server gets each kind of request once, and the process never learns what came of it.
+        // The server gets each kind of request once, and the process is killed before it sees the response.
         const when = (method: string, path: string): boolean => {
           const { pathname, searchParams } = new URL(path, way.address);
           const kind = [method, pathname.endsWith('.json'), ...searchParams.keys()].join(' ');

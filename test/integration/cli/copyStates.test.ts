@@ -29,7 +29,7 @@ describe('The state of copies, by the command line', function () {
   it('tells copies that can’t be read from missing ones, and finds those of a renamed cluster', async () => {
     const at = new Workplace(folder.path);
     const there = join(folder.path, 'there');
-    // Nobody answers there, and nobody has to.
+    // Nothing listens at this address. The test does not need the cluster.
     const prod = { system: 'consul', address: '127.0.0.1:1', copies: [there] };
     await at.configure({ prod });
     const vault = openFolderVault({ folder: at.vault, clock });

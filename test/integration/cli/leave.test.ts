@@ -12,7 +12,7 @@ describe('The end of the command line', function () {
   it('comes also where a thread hangs in a dead share', async () => {
     const folder = await temporaryFolder('leave');
     try {
-      // Who opens a pipe that nobody writes to hangs as in a dead share.
+      // Opening a pipe without a writer hangs like a dead share.
       const pipe = join(folder.path, 'pipe');
       await promisify(execFile)('mkfifo', [pipe]);
       const script = `

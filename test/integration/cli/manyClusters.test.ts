@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../../src/sandbox/parts/folders';
 import { Workplace } from './support';
 
 const CLUSTERS = 500;
-/** Milliseconds of each answer; one comes after the other, as on a busy machine. All of them take longer than one may. */
+/** Time for each response. Responses are serial, as on a busy machine, and together exceed the timeout of one. */
 const WORK = 2;
 
 const answers = z.object({
@@ -22,7 +22,7 @@ describe('Five hundred clusters on a busy machine', function () {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let busy: Promise<unknown> = Promise.resolve();
 
-  /** A stand-in for Consul that says no more than who leads. */
+  /** Starts a mock Consul that reports only its leader. */
   const start = async (): Promise<string> => {
     const server = createServer((request, response) => {
       const path = (request.url ?? '').split('?')[0];

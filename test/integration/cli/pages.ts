@@ -7,13 +7,15 @@ import { repositoryRoot } from '../../../src/sandbox/parts/folders';
 import { shapes } from './shapes';
 import { Workplace } from './support';
 
-/** Nobody is there to type the confirmation. With NETWORK_PID, the program runs in the network of that process. */
+/**
+ * Adds `--yes`, as nobody can type the confirmation. With NETWORK_PID, the program runs in the network of that process.
+ */
 const PROGRAM = `cluster-backup() {
   case "$*" in restore*|*--step*) set -- "$@" --yes;; esac
   \${NETWORK_PID:+nsenter -t "$NETWORK_PID" --net} "$NODE" "$SCRIPT" "$@"
 }`;
 
-/** The text of a page of docs/ from a title to the next one. */
+/** Returns the section of a page in docs/ from a heading to the next one. */
 export async function sectionOf(page: string, title: string): Promise<string> {
   const text = await readFile(join(repositoryRoot, 'docs', page), 'utf8');
   const section = text.split(/^#+ /m).find((part) => part.startsWith(`${title}\n`));
@@ -26,7 +28,7 @@ export function callsIn(text: string): string[] {
   return text.match(/(?<=^ *|`)(?:cluster-backup|echo) [^`\n]+/gm) ?? [];
 }
 
-/** Runs commands in a shell, with values in the place of the page's examples. @returns all that they print */
+/** Runs commands in a shell, with the page's example values replaced, and returns their output. */
 export async function runPrinted(
   at: Workplace,
   commands: readonly string[],

@@ -132,7 +132,7 @@ describe('The command line as a process', function () {
     );
     await run(consul.program, ['snapshot', 'inspect', plain]);
 
-    // The backup by its id and by its path, the file when it has left the vault.
+    // Verifies the backup by ID, by path, and as a file outside the vault.
     for (const text of [backup.manifest.id, backup.path]) {
       assert.equal((await at.run(['verify', text], env)).code, 0);
     }
@@ -174,7 +174,7 @@ describe('The command line as a process', function () {
         answers.shift();
         child.stdin.write(`${next[1]}\r`);
       });
-      // A question nobody expected must not hold the test up.
+      // An unexpected question must not block the test.
       const patience = setTimeout(() => child.stdin.end('\x03\x03'), 120_000);
       const [code] = (await once(child, 'close')) as [number];
       clearTimeout(patience);

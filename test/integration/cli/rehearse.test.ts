@@ -29,7 +29,7 @@ describe('A rehearsed restore of Consul', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  /** Stands where the environment says that Consul is: a rehearsal must not ask it for anything. */
+  /** Listens at the Consul address in the environment. A rehearsal must not send it any request. */
   let trap: Server;
   const trapped: string[] = [];
   let env: Record<string, string>;
@@ -66,7 +66,7 @@ describe('A rehearsed restore of Consul', function () {
 
   it('says that the backup can be restored and how long it took, and asks no other Consul', async () => {
     const { at, id } = await backedUp('one');
-    // From here on there is no way to the cluster itself.
+    // From here on, the cluster itself is unreachable.
     await at.configure({ prod: { system: 'consul', address: env['CONSUL_HTTP_ADDR'] ?? '' } });
     const { code, out, err } = await at.run(['rehearse', 'prod']);
     assert.equal(code, 0, err);
@@ -105,10 +105,10 @@ describe('A rehearsed restore of Consul', function () {
       const words = [
         ...own.map((name) => `${name}=${at.environment()[name] ?? ''}`),
         ...['PATH=/nowhere', `DOCKER_HOST=${engine.host}`, `HOME=${folder.path}`],
-        // What a killed one leaves there goes with the test.
+        // Files left by a killed rehearsal are deleted with the test's folder.
         `TMPDIR=${folder.path}`,
       ];
-      // On the engine's own machine, as ports are open there only.
+      // Runs on the engine's machine, because the ports are open only there.
       const program = ['/usr/bin/env', '-i', ...words, process.execPath, at.script, 'rehearse', id];
       const rehearse = () => runInNode(engine.node, ...(program as [string, ...string[]]));
       await assert.rejects(rehearse(), new RegExp(`docker pull consul:${consul.version}`));
@@ -153,7 +153,7 @@ describe('A rehearsed restore of Consul', function () {
   });
 });
 
-/** An image with this Consul and what it is linked with. */
+/** Builds an image with this Consul and its libraries. */
 async function packConsul(engine: RunningEngine, program: string, name: string): Promise<void> {
   const root = join(engine.folder, 'image');
   await mkdir(join(root, 'bin'), { recursive: true });
@@ -206,7 +206,7 @@ describe('A rehearsed restore of a swarm', function () {
         ],
       );
       const id = await create();
-      // There is no way to the cluster from here on.
+      // From here on, the cluster is unreachable.
       await engine.stopDaemon();
       const files = await at.vaultFiles();
       const { code, out, err } = await at.run(['rehearse', id]);

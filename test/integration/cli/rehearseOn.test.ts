@@ -11,7 +11,7 @@ import { ask } from '../../support/swarm/engineApi';
 import { shapes } from './shapes';
 import { Workplace } from './support';
 
-/** Stands before an engine and notes what it is asked; nothing that would change it gets through. */
+/** Starts a proxy for an engine that records requests and blocks all changes. */
 async function startWitness({ socket, folder }: RunningEngine) {
   const asked: string[] = [];
   const path = join(folder, 'witness.sock');
@@ -45,7 +45,7 @@ describe('A rehearsal on an engine that the configuration names', function () {
     await at.configure({ prod: { system: 'swarm', host: manager.host, drill } });
     return at.run(['rehearse', 'prod']);
   };
-  /** All that there is on the box but its images. */
+  /** Lists everything on the rehearsal engine except its images. */
   const held = async () => [
     await box.docker('info', '--format', '{{.Swarm.LocalNodeState}}'),
     await box.docker('volume', 'ls', '--quiet'),

@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import { manifestSchema, verificationSchema } from '../../../src/core/manifest';
 
-// What docs/reference/json.md promises to scripts, written down once more, by hand: a field that goes missing or
-// changes its kind fails here.
+// A handwritten copy of what docs/reference/json.md promises, so that a missing field or a changed type fails a test.
 
 const backup = z.strictObject({
   manifest: manifestSchema.strict(),
@@ -118,7 +117,7 @@ const hosted = z.strictObject({
   facts: z.array(z.tuple([z.string(), z.string()])),
 });
 
-/** Of platforms that keep their backups themselves. */
+/** The output for backups on a platform. */
 export const hostedShapes = {
   create: z.strictObject({ hosted }),
   createPlan: z.strictObject({

@@ -122,7 +122,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
       assert.match(out, /stored as the secret `key`/);
       assert.match((await at.run(['sheet', '--with-passphrases'])).out, new RegExp(PASSPHRASE));
 
-      // The page is older than the backup that has to be restored; the newest one is no complete backup.
+      // The sheet is older than the backup to restore, and the newest backup is not complete.
       await set('newer');
       const { path, manifest } = await create();
       const deleted = await at.run(['delete', first.manifest.id, '--yes']);
@@ -217,7 +217,7 @@ secrets:
         const engine = await startEngine({ hostname: `spare-${source.toLowerCase()}` });
         try {
           await engine.importBusybox('shell:1');
-          // Another engine, at the address that the page has.
+          // Another engine, at the address that the sheet names.
           await follow(out, source, {
             programs: [engine.cli],
             mounts: { [old.socket]: engine.socket },

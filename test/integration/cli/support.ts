@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { repositoryRoot } from '../../../src/sandbox/parts/folders';
 import { plainEnvironment } from '../../../src/sandbox/parts/processes';
 
-/** The command line as it is installed: in one file, which starts in half the time of many. */
+/** The bundled command line, as installed. It starts twice as fast as the unbundled one. */
 export const CLI = join(repositoryRoot, 'dist', 'cli.js');
 
 export interface CliResult {
@@ -20,7 +20,7 @@ export interface RunningCli {
   result: Promise<CliResult>;
 }
 
-/** A folder of its own for each test: configuration, vault, journal. */
+/** A separate folder for each test, with a configuration, a vault and an activity log. */
 export class Workplace {
   readonly config: string;
   readonly vault: string;
@@ -55,12 +55,12 @@ export class Workplace {
     return { child, result: finished(child) };
   }
 
-  /** Runs it to its end. */
+  /** Runs the command line until it exits. */
   run(args: string[], env: Record<string, string> = {}): Promise<CliResult> {
     return this.start(args, { env }).result;
   }
 
-  /** As `run` with --json: the document on stdout. */
+  /** Like `run` with --json. Returns the parsed stdout. */
   async json(args: string[], env: Record<string, string> = {}): Promise<unknown> {
     const { code, out, err } = await this.run([...args, '--json'], env);
     if (code !== 0) throw new Error(`${args.join(' ')} ended with ${code}: ${err}`);
@@ -77,7 +77,7 @@ export class Workplace {
     };
   }
 
-  /** Every backup and manifest of the vault, and what is left of them. */
+  /** Lists the vault's backups, manifests and leftover files. */
   async vaultFiles(): Promise<string[]> {
     const all = await readdir(this.vault, { recursive: true, withFileTypes: true }).catch(() => []);
     return all

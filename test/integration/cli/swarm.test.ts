@@ -141,7 +141,7 @@ describe('The command line against a real swarm', function () {
     const dry = await at.run([
       ...['restore', id, '--to', 'next', '--dry-run', '--init-swarm', empty.address, '--json'],
     ]);
-    // As the restore would end: a secret is missing.
+    // The dry run exits with the code that the restore would, because a secret is missing.
     assert.equal(dry.code, 3, dry.err);
     const plan = JSON.parse(dry.out) as RestoreDocument;
     const planned = actions(plan);

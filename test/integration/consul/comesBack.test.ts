@@ -76,7 +76,7 @@ describe('Consul: what a restore brings back, and what it does not', function ()
     const own = adapter();
     const saved = await save(own);
     await restore(own, saved);
-    // As if the cluster had kept what it held: the same keys, one of them with its former value.
+    // Simulates a restore that had no effect: the same keys, but one has its previous value.
     await restore(adapter(), before);
     const checks = await own.checkRestored(whole(saved.report), {}, context());
     assert.deepEqual(
@@ -121,7 +121,7 @@ describe('Consul: what a restore brings back, and what it does not', function ()
       await must(rebuilt, 'PUT', '/v1/agent/service/register', { Name: 'fresh' });
       const names = async () =>
         Object.keys((await must(rebuilt, 'GET', '/v1/catalog/services')) as object);
-      // The agent can't take its own entry: the catalog goes on with the id of the backup.
+      // The agent can't register itself, because the catalog keeps the node ID from the backup.
       const ids = async () =>
         ((await must(rebuilt, 'GET', '/v1/catalog/nodes')) as { ID: string }[]).map(({ ID }) => ID);
       const [old] = await ids();

@@ -24,7 +24,7 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
     await seed(async (path, body) => {
       await must(consul, 'PUT', path, Buffer.from(body));
     });
-    // An address can't say them all.
+    // Uses a transaction, because a URL can't express all these keys.
     const written = ODD_KEYS.map((Key) => {
       const value = Buffer.from(Key === 'empty' ? '' : `of ${Key}`);
       return { KV: { Verb: 'set', Key, Value: value.toString('base64'), Flags: 7 } };
@@ -66,7 +66,7 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
   });
   after(() => consul.stop());
 
-  /** What a folder of the tree holds, by path. */
+  /** Returns the objects in a folder of the tree, by path. */
   const things = async (folder: string) => {
     const found = new Map<string, Json>();
     for await (const thing of contents.walk(folder)) {
@@ -77,7 +77,7 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
     return found;
   };
 
-  /** Each record of the API has to be there under its path, and no other. */
+  /** Asserts that the folder contains exactly the API's records, each under its path. */
   const same = async (folder: string, records: [path: string, record: Json][]) => {
     assert.ok(records.length > 0, folder);
     const found = await things(`${folder}/`);
@@ -94,7 +94,7 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
       Value: string | null;
     })[];
     const paths = new Map([
-      // JSON has no bytes that are no text.
+      // JSON can't represent bytes that are not text.
       ['no\ufffd\ufffdUTF-8', 'no%FF%FEUTF-8'],
       ['with %41 and 100%', 'with %2541 and 100%'],
       ['\u0007bell', '%07bell'],
@@ -140,7 +140,7 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
       const records: [string, Json][] = [];
       for (const one of await get(`/v1/acl/${list}`)) {
         const record = (await must(consul, 'GET', `/v1/acl/${kind}/${String(one[id])}`)) as Json;
-        // The API does not say it.
+        // The API omits this field.
         if (record['SecretID'] === MASTER) record['Type'] = 'management';
         records.push([String(one[name]), record]);
       }
@@ -193,7 +193,7 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
   });
 });
 
-/** An answer without what says nothing, all the way down but in what people wrote themselves. */
+/** Removes empty values recursively, except in fields that users write themselves. */
 function told(record: Json): Json {
   const free = ['Config', 'Meta', 'TaggedAddresses'];
   const says = (value: unknown): boolean => {

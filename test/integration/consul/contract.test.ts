@@ -14,7 +14,7 @@ describe('Consul: the contract of adapters', function () {
   before(async () => {
     consul = await startConsul({ acl: { masterToken: MASTER } });
     [nowhere] = await freePorts(1);
-    // So much that it is not all there before anybody can cancel.
+    // Enough data that the backup can be cancelled before it finishes.
     for (let i = 0; i < 8; i++)
       await must(consul, 'PUT', `/v1/kv/large/${i}`, randomBytes(500_000));
   });

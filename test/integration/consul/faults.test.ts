@@ -246,7 +246,7 @@ describe('Consul: behind a connection that fails', function () {
       const stop = new AbortController();
       const run = context(stop.signal);
       const restoring = refused(restore({}, run), 'consul.restoreUnconfirmed');
-      // Not before it has all of it: cancelled on its way, nothing would be replaced.
+      // Waits until the upload is complete. Cancelling earlier would replace nothing.
       await waitFor(
         'it to be sent whole',
         () =>

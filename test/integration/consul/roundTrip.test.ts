@@ -54,7 +54,7 @@ describe('Consul: save and restore, with everything in it', function () {
 
   it('says how the cluster is', async () => {
     const adapter = adapterFor({ address: consul.address }, MASTER);
-    // A new leader takes some two seconds to look at its servers.
+    // A new leader takes about two seconds to check its servers.
     const status = await waitFor(
       'the servers to be looked at',
       async () => {
@@ -100,7 +100,7 @@ describe('Consul: save and restore, with everything in it', function () {
     await adapter.restore({ ...whole(report), stream, size: bytes.length }, telling);
     const [first, ...later] = telling.phases;
     assert.equal(first, 'Sending to the cluster');
-    // Nothing is waited for where the answer comes with the last byte.
+    // The phase is missing if the response arrives with the last byte.
     assert.ok(later.every((phase) => phase === 'Waiting for the leader to apply the snapshot'));
     const checks = await adapter.checkRestored(whole(report), {}, telling);
     for (const name of ['KVS', 'PreparedQuery', 'ACLPolicy']) {
@@ -235,7 +235,7 @@ describe('Consul: save and restore, with everything in it', function () {
         'consul.restoreUnchecked',
       );
       assert.match(error.next, /The restore is complete/);
-      // Not "refused": that means that nothing was changed.
+      // Not "refused", which would mean that nothing was changed.
       assert.equal(error.category, 'failed');
       const checks = await newer.checkRestored(whole(report), { token: MASTER }, context());
       assert.equal(checks.find(({ name }) => name === 'KVS')?.found, KEYS.size);

@@ -13,7 +13,7 @@ import { callsIn, runPrinted, sectionOf } from '../cli/pages';
 
 const PASSPHRASE = 'a passphrase for tests';
 
-/** The shell commands below a title of docs/consul.md, block by block, as they stand there. */
+/** Returns the shell blocks below a heading of docs/consul.md, verbatim. */
 async function commandsOf(title: string): Promise<string[]> {
   const page = await readFile(join(projectFolder, 'docs/consul.md'), 'utf8');
   const section = page.split(/^## /m).find((text) => text.startsWith(`${title}\n`)) ?? '';
@@ -22,7 +22,7 @@ async function commandsOf(title: string): Promise<string[]> {
   return blocks.map(([, block = '']) => block.replace(/^ {3}/gm, ''));
 }
 
-/** Puts values of the test where the page has examples; every example has to be there. */
+/** Replaces the page's example values with the test's. Every example must occur. */
 function filled(script: string, values: Readonly<Record<string, string>>): string {
   return Object.entries(values).reduce((text, [example, value]) => {
     assert.ok(text.includes(example), example);
@@ -86,7 +86,7 @@ describe('Consul: the page’s commands, done by hand', function () {
       const modes = [...out.matchAll(/^mode (\d+) (.*)$/gm)].map(([, mode, name]) => [name, mode]);
       const found = new Map(modes as [string, string][]);
       assert.deepEqual([...found.keys()], ['.', 'before-restore.snap', 'prod.snap']);
-      // Consul gives its own file 0666 in spite of the umask: only the folder keeps others out.
+      // Consul creates its file with mode 0666 despite the umask, so only the folder protects it.
       assert.deepEqual([found.get('.'), found.get('prod.snap')], ['700', '600']);
     } finally {
       await run('gpgconf', ['--kill', 'all'], { env }).catch(() => undefined);

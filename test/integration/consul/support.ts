@@ -17,7 +17,7 @@ import { formatById } from '../../../src/systems/formats';
 export const MASTER = '11111111-2222-3333-4444-555555555555';
 const silent = () => undefined;
 
-/** A context that remembers the phases it was told. */
+/** A context that records the reported phases. */
 export function context(signal = new AbortController().signal): RunContext & { phases: string[] } {
   const phases: string[] = [];
   return {
@@ -79,7 +79,7 @@ export async function save(
   }
 }
 
-/** Expects one of our errors, and gives it to look at. No error may hold the token. */
+/** Expects one of our errors and returns it. No error may contain the token. */
 export async function refused(
   promise: Promise<unknown>,
   code: string,
@@ -89,7 +89,7 @@ export async function refused(
   return error;
 }
 
-/** Sends an operator's request that must be taken, and gives the answer's JSON. */
+/** Sends an operator's request, expects success, and returns the response's JSON. */
 export async function must(
   consul: RunningConsul,
   method: string,
@@ -103,12 +103,12 @@ export async function must(
   return text === '' ? undefined : (JSON.parse(text) as unknown);
 }
 
-/** A snapshot as an adapter is given it, nothing chosen. */
+/** A restore request for a snapshot, without choices. */
 export function whole(content: SnapshotReport): WholeRequest {
   return { content, choices: {}, payloads: {} };
 }
 
-/** Bytes to be sent, where only their way is looked at. */
+/** A restore request for tests that only check the upload. */
 export function sending(stream: Readable, size: number | undefined) {
   const unread: Partial<SnapshotReport> = { stats: [], totalSize: 0 };
   return { ...whole(unread as SnapshotReport), stream, size };

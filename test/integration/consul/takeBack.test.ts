@@ -116,7 +116,7 @@ describe('Single things of a Consul backup', function () {
     assert.equal(await value('app/a'), undefined);
   });
 
-  /** Takes one thing back, while somebody writes it between the plan and that. */
+  /** Restores one object that another client changes between the plan and the restore. */
   const isLeftAlone = async (id: string, write: () => Promise<unknown>) => {
     const { connected } = await cluster();
     const adapter = createConsulAdapter(connected, {});

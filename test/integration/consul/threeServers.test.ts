@@ -52,7 +52,7 @@ describe('Consul: three servers', function () {
         .backup({ mode: 'consistent' }, context())
         .then(async (source) => {
           source.stream.destroy();
-          // The others had not noticed yet: then they must now.
+          // The other servers had not noticed yet, so wait until they do.
           await waitFor(
             'the others to notice',
             async () =>
@@ -111,8 +111,8 @@ describe('Consul: three servers', function () {
 });
 
 /**
- * Milliseconds of the quickest of three: what else this machine does may hold up one or two of them. Whoever waits for
- * Consul's own refusal waits for seven seconds each time.
+ * Returns the best time of three runs (ms), as a busy machine may delay one or two. Waiting for Consul's own refusal
+ * would take seven seconds each time.
  */
 async function quickest(run: () => Promise<unknown>): Promise<number> {
   const took: number[] = [];

@@ -231,7 +231,7 @@ describe('The command line against the stand-in of DC/OS', function () {
       await until('it to be looked at', () => count(LOOK) > before);
       child.kill('SIGKILL');
       await result;
-      // The service is still at it, and that is what stops the next one: no lock of ours.
+      // The next backup is refused because the service is still busy, not because of our lock.
       const busy = await call(['create', 'prod', '--label', 'after-it'], 3);
       assert.match(busy.err, /making the backup cut-off-|restoring the backup good-day-/);
       await waitFor(
@@ -260,7 +260,7 @@ describe('The command line against the stand-in of DC/OS', function () {
     });
   }
 
-  // Comes after the others, which its place outside of a block would not.
+  // In its own block, because mocha would run a bare test before the other blocks.
   describe('afterwards', () => {
     it('leaves no password, no token and no key in what was printed, nor in any file', async () => {
       const files = await readdir(folder.path, { recursive: true, withFileTypes: true });

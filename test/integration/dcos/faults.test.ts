@@ -4,14 +4,14 @@ import type { DcosSettings } from '../../standins/dcos/contract';
 import { refused } from '../../support/refused';
 import { CREATE, DELETE, DcosSite, LIST, LOGIN, LOOK, RESTORE } from './site';
 
-/** What is done, the request that does it, and how it is seen that it was done once. */
+/** An operation, the request that performs it, and how to check its result. */
 interface Deed {
   name: string;
   line: RegExp;
-  /** Whether it changes something, so that it is asked for once. */
+  /** True if the operation changes something, and so must be sent only once. */
   changes: boolean;
   run: (site: DcosSite, id: string, of?: ResolvedCluster, abort?: AbortSignal) => Promise<unknown>;
-  /** Of what the server keeps, after it was done. */
+  /** Checks the server's state after the operation. */
   isDone: (site: DcosSite, id: string) => boolean;
 }
 
@@ -59,7 +59,7 @@ describe('DC/OS: faults of the stand-in', function () {
   let id: string;
   let settings: DcosSettings;
 
-  // The key pairs take their time: one server for all, with nothing in it each time.
+  // Generating key pairs is slow, so all tests share one server, which is cleared each time.
   before(async () => {
     site = await DcosSite.make();
     settings = structuredClone(site.server.settings);
@@ -79,7 +79,7 @@ describe('DC/OS: faults of the stand-in', function () {
   });
 
   const count = (line: RegExp) => site.asked(line).length;
-  /** Runs it, and gives how often it was asked for meanwhile. */
+  /** Runs the operation, and returns how often its request was sent. */
   const times = async ({ line, run }: Deed, of?: ResolvedCluster) => {
     const before = count(line);
     await run(site, id, of);
@@ -217,7 +217,7 @@ describe('DC/OS: faults of the stand-in', function () {
       const { server } = site;
       server.settings.away = { requests: 7, milliseconds: 0, service: true };
       server.settings.backup = server.settings.restore = { looks: 6, milliseconds: 0 };
-      // What comes after its beginning, one after the other.
+      // Injects each fault in turn into the requests that follow the start.
       let after = 1;
       for (const fault of [
         { kind: 'cut', when: 'before' },
@@ -254,7 +254,7 @@ describe('DC/OS: faults of the stand-in', function () {
     site.server.spoilRestores({ kind: 'stuck' });
     const restored = await refused(site.restore(id, of), 'dcos.silent');
     assert.match(restored.message, /the restore of good-day.*restore STATUS_RESTORING/);
-    // The platform is still at it, so nothing else is begun.
+    // The platform is still busy, so no other backup starts.
     await refused(site.create('another', of), 'dcos.busy');
   });
 
@@ -307,7 +307,7 @@ describe('DC/OS: faults of the stand-in', function () {
       assert.match(error.message, /no longer being followed/);
       assert.match(error.next, /List the backups/);
       assert.equal(count(line), 1);
-      // The cluster is free again: the service itself says that it is at work.
+      // Our lock is released, and the service itself reports that it is busy.
       await refused(site.create('another'), 'dcos.busy');
     });
 

@@ -137,7 +137,7 @@ describe('DC/OS: backups of the stand-in’s service', function () {
           site.server.groups = { id: '/', apps: [{ id: `/late${round}` }] };
           const { hosted: backup } = await site.restore(id);
           assert.equal(backup.state, 'ready');
-          // It had come to its end, and not only begun.
+          // The restore has finished, not just started.
           assert.deepEqual(site.server.groups, before);
           assert.equal(site.asked(RESTORE).length, round);
         }
@@ -179,7 +179,7 @@ describe('DC/OS: backups of the stand-in’s service', function () {
       blocked.items.find(({ code }) => code === 'dcos.busy')?.title ?? '',
       new RegExp(busy),
     );
-    // Planned before the other began: it is looked at once more.
+    // The plan was made before the other operation started, and is checked again.
     await refused(site.restorePlanned(fine), 'core.planChanged');
     assert.equal(site.asked(RESTORE).length, 0);
   });
@@ -275,7 +275,7 @@ describe('DC/OS: backups of the stand-in’s service', function () {
     const seen = await site.operations.status({ cluster: less }, site.context());
     assert.equal(seen.health, 'healthy');
     assert.match(seen.warnings[0] ?? '', /The status of Marathon is unknown/);
-    // It may not look at Marathon, and may make backups.
+    // This user can make backups, but can't read Marathon.
     assert.equal((await site.create('by-operator', less)).state, 'ready');
     assert.equal(site.asked(LIST).length > 0, true);
   });

@@ -88,14 +88,14 @@ describe('DC/OS: logging in at the stand-in', function () {
 
   it('is done anew before a token runs out', async () => {
     site.server.revokeTokens();
-    // Within the time in which one is no longer used: each is replaced before the next question.
+    // The lifetime is within the renewal margin, so the token is replaced before each request.
     site.server.settings.tokenSeconds = 30;
     const of = await byPassword();
     await site.list(of);
     const before = logins();
     await site.list(of);
     assert.ok(logins() > before);
-    // Nobody was refused meanwhile: it was not the 401 that told.
+    // No request was refused, so the renewal was not triggered by a 401.
     assert.ok(site.asked(LIST).length <= 4, String(site.asked(LIST).length));
   });
 

@@ -23,7 +23,7 @@ describe('DC/OS: answers that nobody expects', function () {
     server.spoil({ kind: 'answer', status: 200, body }, { line: LIST });
     const { backups } = await site.list();
     assert.deepEqual(backups.map(({ id }) => id).sort(), [odd, 'half\ud800'].sort());
-    // They are asked for as they are, wherever that ends.
+    // The IDs are sent unchanged, whatever the result.
     for (const id of [odd, 'half\ud800']) {
       await site.delete(id).catch((error: unknown) => {
         assert.match(String((error as { code?: string }).code), /^dcos\./);

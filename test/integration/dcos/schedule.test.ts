@@ -26,7 +26,8 @@ describe('DC/OS: the stand-in’s service by a schedule', function () {
     const made = await run(since);
     assert.match(made?.id ?? '', /^auto-1d-\d{12}-/);
     assert.equal(site.asked(CREATE).length, 1);
-    // A second is as fine as the name tells: within it, the backup looks younger than now. A timer may be a little early.
+    // The name has a resolution of one second, within which the backup seems to be in the future. Timers may fire
+    // early.
     const second = 1050 - (Date.now() % 1000);
     await new Promise((done) => setTimeout(done, second));
     assert.equal(await run(since), undefined, 'the moment has its backup');

@@ -17,14 +17,14 @@ import type { DcosRequest, DcosStandIn, DcosStandInOptions } from '../../standin
 import { startDcosStandIn } from '../../standins/dcos/server';
 import { hosted, hostedPlan } from '../../support/made';
 
-/** Seconds: patient enough for a slow machine, and looked at often. */
+/** Long enough for a slow machine. */
 const SILENCE = 20;
 
-/** A stand-in of DC/OS, a vault, a journal, and the operations as callers use them. */
+/** A mock DC/OS, a vault, an activity log, and the operations as callers use them. */
 export class DcosSite {
   readonly operations: Operations;
   readonly vault: string;
-  /** Whatever was told while it ran: phases, lines of the log, errors. */
+  /** All reported phases, log lines and errors. */
   readonly told: string[] = [];
 
   private constructor(
@@ -50,7 +50,7 @@ export class DcosSite {
     await rm(this.folder, { recursive: true, force: true });
   }
 
-  /** A cluster as a configuration file would have it; its administrator logs in unless told otherwise. */
+  /** Returns a configured cluster. By default, it logs in as the administrator. */
   cluster(
     fields: Record<string, unknown> = { user: this.server.admin.user, password: PASSWORD },
     secrets: Record<string, string> = { password: this.server.admin.password },
@@ -72,12 +72,12 @@ export class DcosSite {
     );
   }
 
-  /** The administrator's, with other limits. */
+  /** Returns the administrator's cluster with other timeouts. */
   within(timeouts: Record<string, number>): Promise<ResolvedCluster> {
     return this.cluster({ user: this.server.admin.user, password: PASSWORD, timeouts });
   }
 
-  /** Remembers all it is told. */
+  /** Returns a context that records everything reported to it. */
   context(signal = new AbortController().signal): RunContext {
     const tell = (line: string) => void this.told.push(line);
     return {
@@ -130,7 +130,7 @@ export class DcosSite {
     );
   }
 
-  /** Requests whose line fits. */
+  /** Returns the requests whose method and path match. */
   asked(line: RegExp): DcosRequest[] {
     return this.server.requests.filter(({ method, path }) => line.test(`${method} ${path}`));
   }
@@ -142,7 +142,7 @@ export class DcosSite {
     });
   }
 
-  /** As if nothing had been done, neither here nor there. */
+  /** Resets the server and the local files. */
   async clear(): Promise<void> {
     this.server.clear();
     this.told.length = 0;
@@ -150,7 +150,7 @@ export class DcosSite {
     await mkdir(this.folder);
   }
 
-  /** All that stays of what was done: the files of journal, state and vault, and all that was told. */
+  /** Returns all reported text and the content of the activity log, state and vault. */
   async traces(): Promise<string> {
     const files = await readdir(this.folder, { recursive: true, withFileTypes: true });
     const texts = files
@@ -171,7 +171,7 @@ export class DcosSite {
 
 export const PASSWORD = { secret: 'password' };
 export const LIST = /^GET \/system\/v1\/backup\/v1\/list/;
-/** Looks at one. */
+/** The request that polls one backup. */
 export const LOOK = /^GET \/system\/v1\/backup\/v1\/list\?prefix=/;
 export const CREATE = /^POST \/system\/v1\/backup\/v1\/create/;
 export const RESTORE = /^POST \/system\/v1\/backup\/v1\/restore/;

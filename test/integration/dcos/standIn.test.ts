@@ -16,7 +16,7 @@ interface Answer {
   text: string;
 }
 
-/** Asks as plainly as can be: nothing of ours stands between. */
+/** Sends a plain HTTP request, without the product's client. */
 function ask(
   standIn: DcosStandIn,
   line: string,

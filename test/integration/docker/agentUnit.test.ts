@@ -60,7 +60,7 @@ describe('The agent as a service of a real swarm', function () {
     const context = dirname(dirname(PACKAGED));
     const dockerfile = await printed('dockerfile');
     assert.ok(dockerfile.includes(`-f Dockerfile ${context}\n`), dockerfile);
-    // The folder that it names, without what only this repository has in it.
+    // The build context that the Dockerfile names, without the files that only this repository has.
     const lean = join(folder.path, 'context');
     await cp(join(context, 'dist'), join(lean, 'dist'), { recursive: true });
     const file = join(folder.path, 'Dockerfile');
@@ -75,7 +75,7 @@ describe('The agent as a service of a real swarm', function () {
     await writeFile(token, TOKEN);
     const [, create = ''] = /docker secret create (\S+) FILE/.exec(text) ?? [];
     await docker('secret', 'create', create, token);
-    // As the comment says: without the label there is no node for it.
+    // As the stack file's comment says, the service needs a node with this label.
     await docker('node', 'update', '--label-add', 'cluster-backup=true', engine.hostname);
     await docker('stack', 'deploy', '-c', stack, 'cluster-backup');
 
@@ -93,7 +93,7 @@ describe('The agent as a service of a real swarm', function () {
     assert.equal(await inside('cat', secret), TOKEN);
     assert.equal(await inside('cat', '/etc/cluster-backup/ca.pem'), 'a certificate');
     assert.equal((await inside('id', '-u')).trim(), '1000');
-    // Its own, in volumes that were new.
+    // The agent can write to its new volumes.
     await inside(
       'touch',
       '/srv/backups/x',

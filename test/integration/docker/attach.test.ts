@@ -116,7 +116,7 @@ describe('A connection of both directions with a container', function () {
 
   it('holds back whoever gives, and whoever takes', async () => {
     const docker = await connect({ host: tls.host });
-    // Nobody reads: the container can't write, so it reads no more either.
+    // Without a reader, the container can't write, so it stops reading too.
     const connection = await attached(docker, 'cat');
     let given = 0;
     const chunk = Buffer.alloc(MEGABYTE);

@@ -160,7 +160,7 @@ describe('The connection with a Docker engine', function () {
       signal,
     });
     assert.equal(await codeOf(refused), 'docker.status');
-    // An answer that comes before the upload is over is heard.
+    // A response that arrives before the upload ends is received.
     const long = Readable.from(Array.from({ length: 64 }, () => megabyte));
     const early = docker.send('/containers/nobody/archive', long, {
       query: { path: '/' },
@@ -305,7 +305,7 @@ describe('The connection with a Docker engine', function () {
     await nameOf(docker);
     const pipes = openPipes();
     for (let i = 0; i < 5; i++) await nameOf(docker);
-    // Those of tests before may have gone meanwhile.
+    // Pipes of earlier tests may have closed meanwhile.
     assert.ok(openPipes() <= pipes);
     const { body } = await archive(docker);
     let bytes = 0;
@@ -317,7 +317,7 @@ describe('The connection with a Docker engine', function () {
   });
 
   it('gives an engine up that falls silent, or never answers', async () => {
-    // What goes well here has to, on a slow machine too.
+    // The timeouts leave room for the successful requests on a slow machine.
     const docker = await connect({ host: engine.host, timeouts: { idle: 2, headers: 10 } });
     const { body } = await docker.stream('/events', { purpose: 'listen', signal });
     assert.equal(await codeOf(bytesOf(body)), 'docker.stalled');

@@ -9,7 +9,10 @@ import { startSwarm } from '../../../src/sandbox/parts/dockerSwarm';
 import { run } from '../../../src/sandbox/parts/processes';
 import { waitFor } from '../../../src/sandbox/parts/wait';
 
-/** At the top, or of each controller: further down those of other engines come and go meanwhile. */
+/**
+ * Finds the engine's cgroups at the top level or under a controller. Deeper ones belong to other engines and keep
+ * changing.
+ */
 function cgroupsOf(folder: string): string[] {
   const top = '/sys/fs/cgroup';
   const groups = ['', ...readdirSync(top)].map((place) => join(top, place, basename(folder)));

@@ -12,7 +12,7 @@ describe('What goes through ssh', () => {
   it('has left before its memory is used again, however slowly it is taken', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-ssh-'));
     try {
-      // A stand-in for ssh that takes nothing for a while.
+      // A mock ssh that reads nothing for a while.
       await writeFile(join(folder, 'ssh'), '#!/bin/sh\nsleep 0.5\ncat > "$1"\n');
       await chmod(join(folder, 'ssh'), 0o755);
       const taken = join(folder, 'taken');

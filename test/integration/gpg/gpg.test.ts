@@ -10,7 +10,7 @@ import { ensureGpg } from '../../../src/sandbox/parts/gpg';
 import { decryptBytes, encryptor, passphrase, streamOf } from '../../unit/openpgp/fixtures';
 
 const run = promisify(execFile);
-/** As the program uses it; the other hashes less. */
+/** Has the production settings. The other encryptor hashes less. */
 const asUsed = createEncryptor();
 
 describe('GnuPG and we', function () {
@@ -34,10 +34,10 @@ describe('GnuPG and we', function () {
 
   before(async () => {
     gpgPath = await ensureGpg();
-    // The agent's socket lies here, and its path may not be long.
+    // The agent's socket is in this folder, and its path must be short.
     home = await mkdtemp(join(tmpdir(), 'gpg-'));
     await chmod(home, 0o700);
-    // Little is hashed for passphrases, or the tests would do nothing else.
+    // A low hash count for passphrases keeps the tests fast.
     await writeFile(file('gpg-agent.conf'), 's2k-count 65536\n');
     await writeFile(file('gpg.conf'), 's2k-count 65536\n');
     await writeFile(file('pass'), passphrase);
@@ -101,7 +101,7 @@ describe('GnuPG and we', function () {
         await assert.rejects(decryptBytes(theirs, { passphrase: 'wrong' }), {
           code: 'openpgp.wrongPassphrase',
         });
-        // Of an armoured message, so much that the last line is gone.
+        // Cuts more from an armoured message, so that its last line is lost.
         const cut = theirs.subarray(0, args.includes('--armor') ? -30 : -1);
         await assert.rejects(decryptBytes(cut), { code: 'openpgp.damaged' });
         const changed = Buffer.from(theirs);

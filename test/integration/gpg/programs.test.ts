@@ -8,7 +8,7 @@ import type { DecryptionSecrets, EncryptionRequest } from '../../../src/core/por
 import { codeOf, decryptBytes, encryptor, passphrase, streamOf } from '../../unit/openpgp/fixtures';
 import { startPrograms, type Programs } from './programs';
 
-/** Kinds of keys: what signs, what encrypts. */
+/** The signing and the encryption algorithm of each kind of key. */
 const kinds = {
   rsa: ['rsa2048', 'rsa2048'],
   curve25519: ['ed25519', 'cv25519'],
@@ -17,7 +17,7 @@ const kinds = {
   bitcoin: ['ed25519', 'secp256k1'],
 } as const;
 type Kind = keyof typeof kinds;
-/** Those that we encrypt for. */
+/** The kinds of keys that we can encrypt for. */
 const toWriteFor: readonly string[] = ['rsa', 'curve25519', 'nist'] satisfies Kind[];
 
 describe('OpenPGP programs and we', function () {

@@ -9,7 +9,7 @@ const runProgram = promisify(execFile);
 
 export type Gpg = (...args: string[]) => Promise<string>;
 
-/** GnuPG of two lines and Sequoia, with files in one folder. They know no keys of this machine. */
+/** Two GnuPG versions and Sequoia, with their files in one folder. They do not use this machine's keys. */
 export interface Programs {
   /** 2.2. */
   gpg: Gpg;
@@ -22,7 +22,7 @@ export interface Programs {
   stop(): Promise<void>;
 }
 
-/** @param folder with a short path: the agents' sockets lie in it */
+/** @param folder must have a short path, because it contains the agents' sockets */
 export async function startPrograms(folder: string, passphrase: string): Promise<Programs> {
   const path = (name: string) => join(folder, name);
   const write = async (name: string, content: string | Uint8Array) => {
@@ -36,7 +36,7 @@ export async function startPrograms(folder: string, passphrase: string): Promise
     homes.push(home);
     await mkdir(home);
     await chmod(home, 0o700);
-    // Little is hashed for passphrases, or the tests would do nothing else.
+    // A low hash count for passphrases keeps the tests fast.
     for (const file of ['gpg.conf', 'gpg-agent.conf']) {
       await write(join(name, file), 's2k-count 65536\n');
     }

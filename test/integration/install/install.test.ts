@@ -11,7 +11,7 @@ import { plainEnvironment, run } from '../../../src/sandbox/parts/processes';
 
 const ADDRESS = 'git+https://github.com/cluster-backup/cluster-backup.git';
 
-/** The commands below a title of docs/server.md, as they stand there. */
+/** Returns the commands below a heading of docs/server.md, verbatim. */
 async function commandsOf(title: string): Promise<string> {
   const page = await readFile(join(repositoryRoot, 'docs', 'server.md'), 'utf8');
   const section = page.split(/^## /m).find((text) => text.startsWith(`${title}\n`)) ?? '';
@@ -25,17 +25,17 @@ describe('On a server, by the commands of its page', function () {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let clone: string;
   let consul: RunningConsul;
-  /** Stand for `/`: nothing of this machine is changed. */
+  /** Replaces `/`, so that nothing on this machine is changed. */
   let top: string;
 
   before(async () => {
     folder = await temporaryFolder('server');
-    // Other users look into it.
+    // Other users must be able to read the folder.
     await chmod(folder.path, 0o755);
     clone = join(folder.path, 'clone');
-    // What is committed: as whoever clones it has it.
+    // Only committed files, as in a user's clone.
     await run('git', ['clone', '--quiet', repositoryRoot, clone]);
-    // `npm pack` finds its packages there; that a clone without any installs them is shown by the git address.
+    // `npm pack` needs the packages. The installation from the git address tests a clone without them.
     await symlink(join(repositoryRoot, 'node_modules'), join(clone, 'node_modules'));
     consul = await startConsul();
     top = join(folder.path, 'top');
@@ -102,7 +102,7 @@ describe('On a server, by the commands of its page', function () {
   });
 
   it('is started by cron, with cron’s own environment', async () => {
-    // What crontab would be given; the line is run as cron does it.
+    // Captures the crontab, and runs its line as cron would.
     const given = await sh(`crontab() { cat; }; ${await commandsOf('Cron')}`);
     const [, path = ''] = /^PATH=(.*)$/m.exec(given) ?? [];
     const [, line = ''] = /^\*\/15 \* \* \* \* (.*)$/m.exec(given) ?? [];
@@ -130,7 +130,7 @@ describe('On a server, by the commands of its page', function () {
   it('moves to another machine, with its backups', async () => {
     await ensureDebianPackage('rsync', 'rsync', silent);
     const was = await sh('cluster-backup list prod --quiet');
-    // Another machine: the old one’s folders are reached by name, and nothing is known of a vault.
+    // Simulates another machine: the old one’s folders are reached by name, and no vault is known yet.
     const script = (await commandsOf('Move to another machine')).replaceAll('old:/', `${top}.old/`);
     const other = { CLUSTER_BACKUP_HOME: join(folder.path, 'other-home') };
     await sh(`mkdir ${top}.old; mv ${top}/etc ${top}/srv ${top}.old/; mkdir ${top}/srv ${top}/etc`);

@@ -27,7 +27,7 @@ export const jsonLines = (values: unknown[]): Buffer =>
 
 /** Objects with an ID and a name, as many as usual times the scale. */
 export function objects({ draw, scale, fault }: Trial, usual: number) {
-  // Each 32 KiB would give a slow response another second.
+  // Few objects, because each 32 KiB extends a slow response's time limit by a second.
   const length = fault === 'slow' ? 10 : usual * scale;
   return Array.from({ length }, (_, at) => ({ id: String(at), name: draw.text() }));
 }

@@ -11,7 +11,7 @@ import { firstSeed } from '../../support/seed';
 import type { Fault, Reader } from './reader';
 
 export const MOST_MEGABYTES = 512;
-/** A process that runs longer (ms) has met a reader without a limit. */
+/** If a process runs longer, its reader lacks a limit. */
 const LONGEST = 100_000;
 
 export interface Request {
@@ -85,10 +85,10 @@ async function run({ file, name, faults, scale }: Request, parent: string): Prom
 }
 
 /**
- * Makes the timers and clocks of the trial's process run faster from now on, so that a time limit of minutes is tested in a
- * moment, with its real value. `faulty` keeps its pace.
+ * Speeds up the timers and clocks of the trial's process, so that a time limit of minutes is tested quickly with its
+ * real value. `faulty` keeps its pace.
  *
- * @returns what undoes this
+ * @returns a function that undoes this
  */
 function speedUpTime(factor: number): () => void {
   const real = { setTimeout, setInterval };

@@ -72,7 +72,7 @@ describe('operations on a real Consul', function () {
     assert.equal((await stat(backup.path)).mode & 0o777, 0o600);
     assert.equal((await stat(backup.path)).size, manifest.bytes);
     assert.ok(updates.some((u) => u.unit === 'bytes' && (u.done ?? 0) > 0));
-    // The vendor's own tool takes it as it is.
+    // Consul's own tool accepts the file unchanged.
     const told = execFileSync(consul.program, ['snapshot', 'inspect', backup.path], {
       encoding: 'utf8',
     });
@@ -122,7 +122,7 @@ describe('operations on a real Consul', function () {
     assert.equal(await codeOf(wrong), 'openpgp.wrongPassphrase');
     const none = client.call('verify', { ...params, decryption: {} }, { own: true });
     assert.equal(await codeOf(none), 'core.needsPassphrase');
-    // Neither the journal nor the manifest holds the passphrase.
+    // Neither the activity log nor the manifest contains the passphrase.
     const journal = openActivityFolder({
       folder: place.activities,
       clock: { now: () => new Date() },
@@ -256,7 +256,8 @@ describe('operations on a real Consul', function () {
     const backup = await stored(client.call('backup', { cluster, origin: manual }, { own: true }));
     const folder = join(place.vault, 'prod');
     const clusters = [{ name: 'prod', system: 'consul' }];
-    // The process is there before the files are: a busy machine takes as long for one as a file has to rest.
+    // Starts the worker before creating the files. On a busy machine, its start takes as long as a file needs to
+    // settle.
     await client.call('tidyVault', { vault: place.vault, clusters });
     const bytes = await readFile(backup.path);
     const dropped = [join(place.vault, 'by-hand.snap'), join(folder, 'half.snap')] as const;

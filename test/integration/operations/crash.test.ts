@@ -14,7 +14,7 @@ import { stored } from '../../support/made';
 const CHILD = join(__dirname, '../../support/crash/operationChild.js');
 const MOST_STEPS = 40;
 
-/** @returns true when the operation went to its end before the step came */
+/** @returns true if the operation finished before reaching the step */
 function runUntil(place: Place, address: string, what: string, step: number): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, [CHILD, place.folder, address, what, String(step)], {
@@ -45,7 +45,7 @@ describe('an operation killed at any step', function () {
   beforeEach(async () => (place = await makePlace()));
   afterEach(() => place.remove());
 
-  /** What is there after the next start has cleaned up. */
+  /** Returns the state after the cleanup at the next start. */
   async function afterwards() {
     const vault = openFolderVault(vaultOptions(place.vault, silentLog));
     await vault.recover();
@@ -116,7 +116,7 @@ describe('an operation killed at any step', function () {
       if (!files.includes('large.snap')) continue;
       assert.deepEqual(await readFile(join(place.vault, 'prod', 'large.snap')), large);
       if (done) break;
-      // Not yet a backup: the next look into the vault makes it one.
+      // Not a backup yet. The next scan of the vault would import it.
       await rm(join(place.vault, 'prod', 'large.snap'));
     }
     assert.deepEqual([...seen], ['', 'large.snap', 'large.snap,large.snap.manifest.json']);
@@ -137,7 +137,7 @@ describe('an operation killed at any step', function () {
       if ((await consul.request('GET', '/v1/kv/late')).status === 404) restored++;
       const { vault, backups, partial } = await afterwards();
       assert.deepEqual(partial, []);
-      // Only the first is to be restored: it stands last, the newest is taken.
+      // Keeps only the first backup, because the newest one is restored.
       for (const { manifest } of backups) {
         if (manifest.id !== first.manifest.id) {
           assert.equal(manifest.origin.kind, 'safety');

@@ -40,7 +40,7 @@ describe('a prune killed at any step', function () {
         assert.equal(isDone ? child.code : child.signal, isDone ? 0 : 'SIGKILL', child.errors);
         await vault.recover();
         const left = (await vault.list('prod')).map(({ manifest }) => manifest.id).reverse();
-        // The oldest went first, and nothing that should stay has gone.
+        // The oldest backups were deleted first, and none that should be kept.
         assert.deepEqual(left, ids.slice(ids.length - left.length), `step ${step}`);
         assert.ok(left.length >= 2, `step ${step}`);
         const { removed } = await prune({ vault, cluster: 'prod', policy }, coreContext());
@@ -90,7 +90,7 @@ describe('what a policy has done to a real Consul', function () {
     const asks = await Promise.allSettled(
       [client, other, client].map(async (one) => one.call('scheduledBackup', await run(since))),
     );
-    // Who came while another was at it is told so; who came later finds what that one made.
+    // A concurrent call fails with `vault.locked`. A later call finds the backup that the first one made.
     for (const ask of asks) {
       if (ask.status === 'rejected') {
         await fails(Promise.reject(ask.reason as Error), 'vault.locked');
@@ -150,7 +150,7 @@ describe('what a policy has done to a real Consul', function () {
       [told?.kind, told?.state, told?.error?.code],
       ['prune', 'failed', 'core.pruneStopped'],
     );
-    // While the same guard holds it is no news, unless something goes all the same.
+    // The same blocker is not logged again, unless something is deleted.
     const prunes = async () => (await activities()).filter(({ kind }) => kind === 'prune').length;
     await client.call('prune', { ...where, known: 'newestUnverified' });
     assert.equal(await prunes(), 1);

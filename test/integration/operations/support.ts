@@ -22,7 +22,7 @@ export interface Place {
   remove(): Promise<void>;
 }
 
-/** A folder of its own for a vault and a journal. */
+/** Creates a temporary folder for a vault and an activity log. */
 export async function makePlace(): Promise<Place> {
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-operations-'));
   return {
@@ -33,7 +33,7 @@ export async function makePlace(): Promise<Place> {
   };
 }
 
-/** The operations in processes of their own, as the editor calls them. */
+/** Runs the operations in worker processes, as the editor does. */
 export function operationsIn(place: Place): OperationsClient {
   return new OperationsClient(
     join(__dirname, '../../../src/app/workers'),
@@ -42,7 +42,7 @@ export function operationsIn(place: Place): OperationsClient {
   );
 }
 
-/** A cluster as a configuration file would have it. */
+/** Returns a configured cluster. */
 export async function clusterAt(
   place: Place,
   address: string,

@@ -12,7 +12,7 @@ import { makePlace, silentLog } from './support';
 import type { Place } from './support';
 
 const STORED = join(repositoryRoot, 'test/support/stored/version1/vault');
-/** Until a file counts as left alone. */
+/** How long a file must be unchanged before it is imported. */
 const REST_MS = 2_100;
 
 describe('A snapshot that another program writes over each night, in the vault', function () {

@@ -73,7 +73,7 @@ describe('The stand-ins that the try-out offers', function () {
     const before = (await listed('upsun-stand-in')).hosted.filter(({ group }) => group === 'main');
     const plan = await at.run(['create', 'upsun-stand-in', '--on', 'main', '--dry-run']);
     assert.equal(plan.code, 0, plan.err);
-    // It takes one away: nobody is there to agree to that.
+    // This backup would delete another one, and nobody can confirm that.
     const unasked = await at.run(['create', 'upsun-stand-in', '--on', 'main']);
     assert.notEqual(unasked.code, 0);
     assert.match(unasked.err, /cli\.confirmationNeeded/);

@@ -130,7 +130,7 @@ describe('swarm archives in the operations', function () {
       ),
       snap,
     );
-    // What changed just now may still be copied.
+    // Waits, because a file that just changed may still be being copied.
     await sleep(2_500);
     const clusters = [{ name: 'prod', system: 'swarm' }];
     const { adopted } = await operations.tidyVault({ vault: place.vault, clusters }, context);

@@ -45,7 +45,7 @@ describe('Docker Swarm: a backup in a process of its own, cancelled', function (
     await site.remove();
   });
 
-  /** Backs up; `told` may cancel it. */
+  /** Makes a backup, which the progress callback may cancel. */
   async function backUp(told: Progress, signal?: AbortSignal): Promise<void> {
     await client.call(
       'backup',
@@ -61,7 +61,7 @@ describe('Docker Swarm: a backup in a process of its own, cancelled', function (
     const started = await startedAt(engine.socket);
     const phases = new Set<string>();
     await backUp(({ phase }) => phases.add(phase));
-    // It counts by then.
+    // In this phase it is too late to cancel.
     phases.delete('Syncing to disk');
     assert.ok(phases.size >= 4, [...phases].join(', '));
     let kept = await files();
@@ -77,7 +77,7 @@ describe('Docker Swarm: a backup in a process of its own, cancelled', function (
         if (!isDone) await refused(run, 'core.cancelled');
         return !isDone;
       };
-      // Its process may come to the end before the word has come to it.
+      // The worker may finish before the cancellation reaches it.
       while (!(await cancelled())) {
         assert.ok(++faster <= MOST_FASTER, `${faster} runs ended before they were cancelled`);
         kept = await files();

@@ -5,7 +5,7 @@ import { ask } from '../../support/swarm/engineApi';
 import type { Place } from './restoreSite';
 import { changeOf, Site } from './restoreSite';
 
-// Engines know both since 23.0, and plugins of a swarm as an experiment only.
+// Engines support both since 23.0. Swarm plugins are experimental.
 describe('Docker Swarm: volumes of the cluster and services of plugins', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;

@@ -19,7 +19,7 @@ const ofStack = (all: Definition[], stack = 'shop'): Definition[] =>
 describe('a stack as a Compose file and as portable definitions, on a real engine', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  /** As `docker stack deploy` made it at first. */
+  /** The definitions after the first `docker stack deploy`. */
   let first: Definition[];
 
   const read = () => readDefinitions(engine.socket, engine.hostname);
@@ -66,7 +66,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
       node: find('node', 'ID'),
     };
   };
-  /** Creates what has that kind again, with nothing unresolved. */
+  /** Recreates the definitions, and expects no unresolved references. */
   const replay = async (
     ones: Definition[],
     options: (one: Definition) => Parameters<typeof replayBody>[3] = () => ({}),
@@ -84,7 +84,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
       }
     }
   };
-  /** Where the swarm's own stack differs now from what it was. */
+  /** Returns the differences between the current and the original stack. */
   const compare = async (): Promise<string[]> => {
     const after = await readAllocated();
     assert.deepEqual(
@@ -305,7 +305,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
         try {
           await ask(engine.socket, 'POST', `${path}?version=${Version.Index}`, body);
         } catch (error) {
-          // The swarm itself has changed it meanwhile, as a node's state does.
+          // Retries if the swarm itself changed the object meanwhile, as it does with a node's state.
           if (tries === 0 || !String(error).includes('out of sequence')) throw error;
           await update(body, tries - 1);
         }

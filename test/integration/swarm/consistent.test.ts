@@ -58,7 +58,7 @@ describe('Docker Swarm: a consistent backup', function () {
   const mount = (volume: string, target: string) => [
     ...['--network', 'host', '--mount', `type=volume,source=${volume},target=${target}`],
   ];
-  /** Runs the command at the end of a message in a shell, to the letter. */
+  /** Runs the command at the end of a message in a shell, verbatim. */
   const runPrinted = async (message: string) => {
     const command = /: (docker [^\n]+)$/.exec(message)?.[1];
     assert.ok(command !== undefined, message);
@@ -213,7 +213,7 @@ describe('Docker Swarm: a consistent backup', function () {
     const ends = ['--stop-signal', 'SIGKILL'];
     const options = [...check, '--health-retries', '1', '--health-timeout', '2s', ...ends];
     await createService(engine, 'checked', [...mount('checked', '/data'), ...options]);
-    // In lists of the engine, the name that the link gives it comes first.
+    // In the engine's lists, the container's link name comes first.
     const alone = ['--name', 'Lone.box_1', '--volume', 'checked:/data', ...options];
     await engine.docker('run', '--detach', ...alone, 'shell:1', 'sleep', '10000');
     const linked = ['--name', 'aa', '--link', 'Lone.box_1:b'];

@@ -13,7 +13,7 @@ import { inVolume, refused } from './support';
 
 type Value = Record<string, unknown>;
 
-/** What `docker inspect` says of a container, without what belongs to its engine or its present run. */
+/** Returns `docker inspect` of a container, without fields specific to its engine or current run. */
 async function inspected({ socket }: RunningEngine, name: string): Promise<Value> {
   type Inspected = {
     Id: string;
@@ -39,7 +39,7 @@ async function inspected({ socket }: RunningEngine, name: string): Promise<Value
       Hostname: shared ? 'shared' : hostname,
     },
     host: { ...host, ...(other ? { NetworkMode: other['Name'] } : {}) },
-    // A volume's folder is its engine's, and the way a mount was asked for stands in its mode.
+    // A volume's source depends on the engine, and a mount's mode on how it was requested.
     mounts: Mounts.map((mount) => [
       ...['Type', 'Name', 'Destination', 'RW'].map((field) => mount[field]),
       mount['Type'] === 'bind' ? mount['Source'] : '',

@@ -8,7 +8,7 @@ const scope = { only: [{ kind: 'volume', name: 'data' }] };
 describe('Docker Swarm: several backups of one cluster at once', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
-  /** Of two users, or two machines: neither sees the other's journal. */
+  /** Two users or machines with separate state folders. */
   let one: Station;
   let other: Station;
 

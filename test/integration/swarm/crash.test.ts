@@ -32,7 +32,7 @@ describe('Docker Swarm: a consistent backup killed at any change it makes', func
     await engine.stop();
   });
 
-  /** Backs up in a process that is killed at a step, or not at all. @returns the changes that it made or was about to */
+  /** Backs up in a process that may be killed at a step. Returns the changes that it made or was about to make. */
   async function runUntil(step: number, moment = 'before'): Promise<string[]> {
     const args = [CHILD, engine.socket, station.state, 'data', String(step), moment];
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
@@ -63,7 +63,7 @@ describe('Docker Swarm: a consistent backup killed at any change it makes', func
       await rm(socket, { force: true });
       await runUntil(step, moment);
       if ((await pausedOn(engine.socket)).length > 0) seen.paused++;
-      // The child stood between the guard and the engine.
+      // The child was a proxy between the guard and the engine.
       await rm(socket, { force: true });
       await symlink(engine.socket, socket);
       await waitFor(
@@ -74,7 +74,7 @@ describe('Docker Swarm: a consistent backup killed at any change it makes', func
       if ((await traces(engine)) !== '') seen.traces++;
 
       const adapter = station.adapter({ host: `unix://${socket}` });
-      // A record counts as left once its pause should be over.
+      // A record counts as abandoned once its pause should have ended.
       const resumed = async () => {
         if (((await adapter.interrupted?.()) ?? []).length > 0) await adapter.resume?.(context());
         return (await traces(engine)) === '' || undefined;

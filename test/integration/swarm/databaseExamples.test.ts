@@ -12,7 +12,7 @@ import { Workplace } from '../cli/support';
 const POSTGRES = 'psql -U postgres -XAtq -v ON_ERROR_STOP=1';
 const MARIADB = 'MYSQL_PWD="$(cat /run/secrets/db_password)" mariadb -u root -NB';
 
-/** By their headings on the page: commands in the container of the example. */
+/** Commands to run in each example's container, by its heading on the page. */
 const EXAMPLES = {
   PostgreSQL: {
     service: 'postgres_db',

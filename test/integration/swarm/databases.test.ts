@@ -14,7 +14,7 @@ import { shapes } from '../cli/shapes';
 import { Workplace } from '../cli/support';
 
 const IMAGE = 'databases:1';
-/** The same, with a volume for the data that has no name. */
+/** The same image, but it declares an unnamed volume for the data. */
 const DECLARES = 'databases:declares';
 
 const DATABASES = {
@@ -71,7 +71,7 @@ describe('Docker Swarm: databases that are written to during a consistent backup
     );
   };
 
-  /** Starts the service, and gives its only container once the database answers. */
+  /** Starts the service, and returns its only container once the database responds. */
   const startService = async (
     name: string,
     { script }: DatabaseServer,
@@ -119,7 +119,7 @@ describe('Docker Swarm: databases that are written to during a consistent backup
       const writer = await Writer.start(engine, container, server);
       const tasks = await tasksOf(name);
       const pauses: number[] = [];
-      // The same server again: once shows that its unnamed volume stays.
+      // This case repeats a server, so one round is enough to show that its unnamed volume is kept.
       const many = name === 'unnamed' ? 1 : rounds;
       for (let round = 1; round <= many; round++) {
         await writer.more(20);
@@ -131,7 +131,7 @@ describe('Docker Swarm: databases that are written to during a consistent backup
         assert.ok(pause, 'the database was paused');
         pauses.push(pause.to - pause.from);
         assert.deepEqual([manifest.incomplete, manifest.notes], [undefined, undefined]);
-        // It goes on where it was, with the same connection.
+        // The writer continues on the same connection.
         await writer.more(20);
 
         const copy = `${name}-${round}`;

@@ -18,11 +18,11 @@ import { specOf } from './support';
 
 type Value = Record<string, unknown>;
 
-/** Without these an engine takes no service, or no field beside them. */
+/** Fields that an engine requires, for the service or for their sibling fields. */
 const NEEDED =
   /^(Name|TaskTemplate|ContainerSpec|Image|Mode|Replicated|Placement|Constraints|Type|Source|Target|TargetPort|Kind|Value|Limits|MemoryBytes|Soft|Hard|Test|Runtime|Configs|CredentialSpec|Config|File|Spread|SpreadDescriptor|Options|(Discrete|Named)ResourceSpec|(Secret|Config)(ID|Name))$/;
 
-/** The value without the fields that `keeps` says no to. */
+/** Removes the fields for which `keeps` returns false. */
 function thinned(value: unknown, keeps: () => boolean): unknown {
   if (Array.isArray(value)) return value.map((item) => thinned(item, keeps));
   if (typeof value !== 'object' || value === null) return value;
@@ -60,7 +60,7 @@ describe('Docker Swarm: a service that is held and brought back', function () {
   });
 
   /**
-   * Creates it by the newest API that the engine has, as Docker's own tools do.
+   * Creates the service with the engine's newest API, as Docker's own tools do.
    *
    * @returns its spec before, while it was held, and afterwards
    */
@@ -84,7 +84,7 @@ describe('Docker Swarm: a service that is held and brought back', function () {
   }
 
   /**
-   * A manager crashes when a service is removed while it takes an old task of it away (swarmkit,
+   * A manager crashes if a service is removed while one of its old tasks is being removed (swarmkit,
    * manager/orchestrator/service.go, SetServiceTasksRemove).
    */
   async function untilTasksAreGone(service: string): Promise<void> {
@@ -97,7 +97,7 @@ describe('Docker Swarm: a service that is held and brought back', function () {
     await waitFor('its old tasks to go', areGone, { timeoutMs: 60_000, everyMs: 20 });
   }
 
-  /** What this engine knows of the service with every field. */
+  /** Returns the spec with every field that this engine supports. */
   async function known(): Promise<Value> {
     const spec = everyField(named);
     const api = (await machine.docker('version', '--format', '{{.Server.APIVersion}}')).trim();

@@ -9,7 +9,9 @@ import { formatById } from '../../../src/systems/formats';
 import { changeOf, Site } from './restoreSite';
 import { context, inVolume, manifestOf, refused, save, Station, traces } from './support';
 
-/** The kernel tells a page as the length of this file and gives a few bytes, as if somebody always cut it just then. */
+/**
+ * The kernel reports this file's size as one page but returns a few bytes, as if it were truncated during every read.
+ */
 const ALWAYS_CUT = '/sys/kernel/uevent_seqnum';
 
 describe('Docker Swarm: a backup without what could not be read', function () {
@@ -48,7 +50,7 @@ describe('Docker Swarm: a backup without what could not be read', function () {
     return { bytes: Buffer.concat(chunks), report, notes, incomplete };
   }
 
-  /** As if somebody always cut a file of the volume just then, until it is called off. */
+  /** Makes a file of the volume seem truncated during every read. Returns a function that undoes this. */
   async function cutBig(): Promise<() => Promise<void>> {
     const big = join(engine.dataRoot, 'volumes/busy/_data/big');
     await runInNode(engine.node, 'mount', '--bind', ALWAYS_CUT, big);
@@ -112,7 +114,7 @@ describe('Docker Swarm: a backup without what could not be read', function () {
     assert.match(saved.notes.join('\n'), /Left out: volume busy on node1\. .*excludeVolumes/);
     const { incomplete } = await take(adapter);
     assert.deepEqual(incomplete, []);
-    // Who asks for it by name gets it.
+    // A volume that is requested by name is included.
     const only = [{ kind: 'volume', name: 'busy' }];
     assert.equal(
       (await take(adapter, { mode: 'live', scope: { only } })).report.counts['Volume'],

@@ -20,7 +20,7 @@ const FILL = `
   mkdir -p ${long('d')}/${long('e')}; echo deep > ${long('d')}/${long('e')}/${long('f')}
   mkdir empty; chmod 1777 empty; chmod 750 .`;
 
-/** What docs/swarm.md and docs/reference/swarm-format.md promise of a volume's files, and what not. */
+/** Tests what docs/swarm.md and docs/reference/swarm-format.md say is preserved of a volume's files. */
 describe('Docker Swarm: what is kept of a volume’s files', function () {
   this.timeout(300_000);
   let engine: RunningEngine;

@@ -33,7 +33,7 @@ describe('Docker Swarm: networks that a list of the swarm does not show', functi
     waitFor(
       `${name} to be gone`,
       async () => {
-        // Docker's own tool asks back before it removes an ingress network.
+        // Uses the API, because Docker's own tool asks for confirmation before it removes an ingress network.
         await ask(engine.socket, 'DELETE', `/networks/${name}`).catch(() => undefined);
         const names = await engine.docker('network', 'ls', '--format', '{{.Name}}');
         return !names.split('\n').includes(name) || undefined;

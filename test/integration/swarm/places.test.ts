@@ -104,7 +104,7 @@ describe('Docker Swarm: an engine that is in no swarm, then in one', function ()
       assert.equal(manifestOf(hot).raft?.address, engine.address);
       assert.match(hot.notes.join(), /running/);
 
-      // The engine runs, but is looked for elsewhere.
+      // The engine is running, but the configured host is wrong.
       const astray = { host: 'unix:///no/such.sock', swarmFolder };
       await refused(
         station.adapter(astray).backup({ mode: 'live', scope }, context()),

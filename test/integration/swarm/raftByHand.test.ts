@@ -17,7 +17,7 @@ import { silent } from '../../../src/sandbox/parts/log';
 const run = promisify(execFile);
 const PAGE = join(__dirname, '../../../../docs/swarm-recovery.md');
 
-/** The commands of the page that stand first behind a text. */
+/** Returns the page's first block of commands after a text. */
 async function commandsBehind(text: string): Promise<string> {
   const page = await readFile(PAGE, 'utf8');
   const at = page.indexOf(text);
@@ -52,7 +52,7 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     await engine.stop();
   });
 
-  /** Runs commands as they stand, but for what stands for something else, and for what rules systemd. */
+  /** Runs the commands verbatim, except for placeholders and systemd commands. */
   async function follow(commands: string, file: string): Promise<string> {
     let last = '';
     const said = commands
@@ -94,7 +94,7 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     assert.equal((await stat(join(engine.dataRoot, 'swarm'))).mode & 0o777, 0o700);
   }
 
-  /** The machine is lost, and another one stands in its place. */
+  /** Simulates replacing a lost machine with a new one. */
   async function begin(): Promise<void> {
     await engine.docker('swarm', 'leave', '--force');
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
@@ -206,7 +206,7 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     const commands = await commandsBehind('**From a backup with the part `raft`**');
     await isTheRealSwarm(await follow(commands, file));
 
-    // What the error says is what it takes.
+    // Follows the instructions in the error message.
     await engine.stopDaemon();
     const swarmFolder = join(engine.dataRoot, 'swarm');
     await ensureGpg();

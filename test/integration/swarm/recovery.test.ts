@@ -10,7 +10,7 @@ import { stepOf, Walk } from './walk';
 
 type Trio = [RunningEngine, RunningEngine, RunningEngine];
 
-/** Takes the lock of a manager's Raft files when it lets go of them, for three seconds: as its own end does at times. */
+/** Locks a manager's Raft files for three seconds once it releases them, as its own shutdown sometimes does. */
 async function holdRaft({ dataRoot }: RunningEngine): Promise<string> {
   const folder = join(dataRoot, 'swarm/raft/wal-v3-encrypted');
   const file = (await readdir(folder)).find((name) => name.endsWith('.wal')) ?? '';
@@ -29,7 +29,7 @@ const AUTOLOCK: SwarmOptions = { initArgs: ['--autolock'] };
 describe('The walk back from lost quorum', function () {
   this.timeout(600_000);
 
-  // Engines take 10 to 20 seconds to miss a leader, again and again: all these walks wait side by side.
+  // Engines repeatedly take 10 to 20 seconds to notice a lost leader, so all scenarios run in parallel.
   const walks: Promise<void>[] = [];
   const starts: (() => Promise<void>)[] = [];
   before(() => {
@@ -146,11 +146,11 @@ async function all(
   assert.deepEqual(await services(one), ['web']);
   await assert.rejects(take('forceNewCluster'), { code: 'recovery.quorumExists' });
 
-  // One dead machine comes back with its old data: it is a stranger now.
+  // One dead machine comes back with its old data, and is no longer a member.
   await two.startDaemon();
   await until((r) => stepOf(r, 'joinOthers').state === 'next');
   const removing = await until((r) => stepOf(r, 'removeOld').state === 'next');
-  // Two lives: its old entry is kept until it has joined, for what it says of the machine.
+  // Its old node entry is kept until it has rejoined, because the entry describes the machine.
   assert.deepEqual(
     stepOf(removing, 'removeOld').facts?.map(([name]) => name),
     [three.hostname],
@@ -192,7 +192,7 @@ async function withAutolock(
   await assert.rejects(take('forceNewCluster'), { code: 'recovery.autolocked' });
   assert.match(await one.docker('info', '--format', '{{.Swarm.LocalNodeState}}'), /active/);
 
-  // The trap, as somebody would walk into it by hand; and the way out of it.
+  // Makes the mistake that a user could make by hand, and then recovers from it.
   await assert.rejects(one.docker('swarm', 'init', '--force-new-cluster'));
   const trapped = await read();
   assert.equal(stepOf(trapped, 'cold').state, 'next', trapped.summary);
@@ -209,9 +209,9 @@ async function withAutolock(
   await assert.rejects(take('openKey', { unlockKey: other }), { code: 'recovery.wrongUnlockKey' });
   await assert.rejects(take('forceNewCluster'), { code: 'recovery.autolocked' });
   await take('openKey', { unlockKey });
-  // Unlocked in vain, the engine waits for a leader and would keep a rebuild waiting behind it.
+  // After the unlock, the engine waits for a leader, which would block a rebuild.
   await assert.rejects(take('forceNewCluster'), { code: 'recovery.engineBusy' });
-  // Asked to end, it would wait for that leader, too.
+  // Kills the engine, because a normal shutdown would also wait for the leader.
   await one.kill();
   await one.startDaemon();
   await until((r) => stepOf(r, 'forceNewCluster').state === 'next');
@@ -221,7 +221,7 @@ async function withAutolock(
   const images = await one.docker('ps', '-a', '--format', '{{.Image}} {{.Command}}');
   assert.doesNotMatch(images, /cluster-backup|none/);
 
-  // The key is the engine's own again: it starts without being asked.
+  // The key is unlocked again, so the engine starts without asking for it.
   await one.stopDaemon();
   await one.startDaemon();
   await until((r) => r.state !== 'lost');

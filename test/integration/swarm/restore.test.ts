@@ -14,14 +14,14 @@ import { createService, inVolume, refused } from './support';
 const STACK = 'com.docker.stack.namespace=shop';
 const payloads = { 'secret/shop_key': Buffer.from('hush, a secret').toString('base64') };
 
-/** Everything about a volume's files that an engine keeps, as text. */
+/** Lists a volume's files with all attributes that an engine preserves. */
 async function listing(engine: RunningEngine, volume: string): Promise<string> {
   const path = (await engine.docker('volume', 'inspect', '-f', '{{.Mountpoint}}', volume)).trim();
   return runInNode(
     engine.node,
     'sh',
     '-c',
-    // The size of a folder is its file system's own affair.
+    // Omits the size of folders, which depends on the file system.
     `cd ${path}; { find . -type d -printf '%p|%y|%m|%U:%G|%Ts\\n'; find . ! -type d -printf '%p|%y|%m|%U:%G|%s|%Ts|%l|%n\\n'; } | sort
      find . -type f -exec sha256sum {} + | sort; getcap -r . | sort`,
   );
@@ -170,7 +170,7 @@ describe('Docker Swarm: a restore', function () {
     const plan = await site.plan(backup, target, { choices, payloads });
     assert.ok(!actions(plan).some((line) => line.startsWith('volume/alpha/lonely')));
     assert.equal(changeOf(plan, 'config/shop_site').target, 'other_site');
-    // The service uses another config then, so it differs from the one that is there; its port is taken by it.
+    // The service then uses another config, so it differs from the existing one, which has taken its port.
     assert.equal(changeOf(plan, 'service/shop_web').code, 'portTaken');
   });
 
@@ -224,7 +224,7 @@ describe('Docker Swarm: a restore', function () {
       assert.equal(await listing(target, 'lonely'), await listing(source, 'lonely'));
       const spec = await target.docker('service', 'inspect', 'shop_web');
       assert.match(spec, /"A=b"/);
-      // And what was there comes back out of it.
+      // The safety backup restores the previous state.
       const safety: SourceRef = {
         ...(backup as { kind: 'backup'; vault: string; id: string }),
         id: safetyBackup ?? '',
@@ -253,7 +253,7 @@ describe('Docker Swarm: a restore', function () {
       const late = { ...first, looks: Object.fromEntries(old) as Looks };
       const again = await site.plan(backup, target, { choices, known: late });
       assert.equal(changeOf(again, 'volume/alpha/lonely').action, 'update');
-      // With a name of its own, what has the old one is not looked at.
+      // When restoring under a new name, the volume with the old name is not inspected.
       const rename = { 'volume/alpha/lonely': 'elsewhere' };
       const beside = await site.plan(backup, target, { choices: { only, rename } });
       assert.deepEqual(

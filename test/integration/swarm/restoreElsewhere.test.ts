@@ -23,7 +23,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
   let site: Site;
   let backup: SourceRef;
 
-  /** A stack with all that a service can name. */
+  /** Creates a stack with every kind of object that a service can reference. */
   async function makeShop(engine: RunningEngine, parts: { settings: string; key: string }) {
     const label = ['--label', 'com.docker.stack.namespace=shop'];
     const file = join(engine.folder, 'file');
@@ -95,7 +95,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
   });
 
   it('uses what is there under the same names, whatever their ids', async () => {
-    // Objects of the same names, made here: no id of the backup is one of theirs.
+    // Creates objects with the same names but different IDs than in the backup.
     await makeShop(target, { settings: 'listen 80;', key: 'another secret' });
     const plan = await site.plan(backup, target);
     const kept = ['config/shop_site', 'secret/shop_key'].map((id) => changeOf(plan, id).action);
@@ -124,7 +124,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
       };
       return value;
     };
-    // Whoever did this once has a counter that a restore must not set back.
+    // A CA rotation increments a counter that a restore must not reset.
     await target.docker('swarm', 'ca', '--rotate', '--detach', '--quiet');
     await waitFor(
       'the new root CA',
@@ -213,7 +213,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
       ),
       ['done', 'done', 'notReached', 'notReached'],
     );
-    // As large as an engine takes it.
+    // The largest secret that an engine accepts.
     const largest = Buffer.alloc(511_999, 'x').toString('base64');
     const given = { payloads: { 'secret/shop_key': largest } };
     assert.deepEqual(failed(await site.restore(backup, target, given)), []);
@@ -227,7 +227,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     const holder = (await target.docker('create', '-v', 'shop_data:/v', 'shell:1')).trim();
     const plan = await site.plan(backup, target, given);
     assert.equal(changeOf(plan, 'volume/alpha/shop_data').code, 'volumeInUse');
-    // Goes once the last plan was made, right before it would be written to.
+    // Removes the object after the last plan, just before it would be written to.
     let isGone = false;
     const docker = (...args: string[]) =>
       execFileSync(target.cli, ['--host', target.host, ...args], { stdio: 'ignore' });

@@ -37,7 +37,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
       await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
     }
     await source.docker('network', 'create', '-d', 'overlay', '--subnet', '10.88.0.0/24', 'net');
-    // Runs are disturbed while they are at the second one: it is large enough to be met there.
+    // Faults are injected during the second volume, which is large enough for that.
     for (const [name, size] of Object.entries({ v1: 1, v2: 24, v3: 1 })) {
       const fill = `head -c ${size}M /dev/urandom > big; echo x > last`;
       await inVolume(source, name, fill);
@@ -166,7 +166,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
   });
 
   it('takes a network away again that got no addresses, and tells what hangs on it', async () => {
-    // Taken after the adapter has planned for the last time, while everything else waits.
+    // Takes the name after the adapter's last plan, while everything else is blocked.
     const plan = await site.plan(backup, target);
     let isTaken = false;
     const progress = ({ phase }: { phase: string }) => {
@@ -236,7 +236,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
     });
     afterEach(() => writeFile(file, bytes));
 
-    /** Another byte in the middle of the second volume. */
+    /** Changes a byte in the middle of the second volume. */
     const damage = async (): Promise<void> => {
       const changed = Buffer.from(bytes);
       const at = changed.indexOf('/v2/tar.000012') + (512 << 10);

@@ -20,7 +20,7 @@ const FILL = `
   echo deep > a/b/c/file; chown 9:9 a a/b; chmod 2750 a/b; touch -d 2002-02-02 a/b/c a/b a
   echo x > other/first; ln other/first other/zweite; echo keep > other/keep; touch -d 2003-03-03 etc .`;
 
-/** All that an engine keeps of what is below a path. */
+/** Lists the files below a path with all attributes that an engine preserves. */
 const LIST = (path: string) => `
   { find ${path} -type d -printf '%p|%y|%m|%U:%G|%Ts\\n'; find ${path} ! -type d -printf '%p|%y|%m|%U:%G|%s|%Ts|%l|%n\\n'; } | sort
   find ${path} -type f -exec sha256sum {} + | sort; getcap -r ${path}; find ${path} -type c -exec stat -c '%n %t:%T' {} +`;

@@ -32,7 +32,7 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
     await site.remove();
   });
 
-  /** Restores in a process that is killed once a helper container is at the volume. */
+  /** Restores in a process that is killed once a helper container uses the volume. */
   async function killedAtHelper(choices: RestoreChoices, phase: RegExp): Promise<void> {
     const child = spawn(process.execPath, [
       join(__dirname, 'restoreChild.js'),
@@ -51,7 +51,7 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
     assert.notEqual(await traces(engine), '');
   }
 
-  /** The killed one's lock goes a moment later. */
+  /** Retries, because the killed process's lock is released a moment later. */
   const resumed = () =>
     waitFor(
       'the lock of the killed one to be free',
@@ -71,7 +71,7 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
       assert.match((await resumed()).join(), /Removed temporary objects of a restore on alpha/);
       assert.equal(await traces(engine), '');
       assert.deepEqual(await site.resume(engine), []);
-      // What uses the volume goes on, and the content is put in by a second run.
+      // The volume's user keeps running, and a second run restores the content.
       assert.equal(await engine.docker('exec', holder, 'cat', '/v/mine'), 'mine\n');
       await site.restore(backup, engine, { choices });
       assert.equal(await traces(engine), '');

@@ -43,7 +43,7 @@ describe('Docker Swarm: a restore of several nodes', function () {
     await site.remove();
   });
 
-  /** A volume goes once the containers of the removed service have, and one of them may come late. */
+  /** A volume can be removed only after the removed service's containers, and one of them may start late. */
   const remove = async (volume = 'cache') => {
     const list = async (engine: RunningEngine, ...args: string[]) =>
       (await engine.docker(...args)).split('\n').filter((line) => line !== '');

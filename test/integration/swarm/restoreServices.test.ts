@@ -13,7 +13,7 @@ import { createService, inVolume, running, traces, untilRunning } from './suppor
 
 const QUICK = ['--stop-grace-period', '1s'];
 
-/** What the tasks of a service have at a path, in order. */
+/** Returns the content of a file in each task of a service, sorted. */
 async function held(engine: RunningEngine, service: string, path: string): Promise<string[]> {
   const filter = `label=com.docker.swarm.service.name=${service}`;
   const ids = (await engine.docker('ps', '-q', '--filter', filter)).split('\n').filter(Boolean);
@@ -87,7 +87,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     const again = await site.plan(ref, engine);
     assert.equal(changeOf(again, 'service/store').action, 'leave');
 
-    // The same over a service that has other data by now.
+    // Repeats the restore over a service that now has other data.
     await engine.docker('service', 'rm', 'store');
     await wipe(engine);
     await createService(engine, 'store', mount);

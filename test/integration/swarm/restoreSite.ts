@@ -18,7 +18,7 @@ import { waitFor } from '../../../src/sandbox/parts/wait';
 import { stored } from '../../support/made';
 import { ask } from '../../support/swarm/engineApi';
 
-/** What was logged, to be searched for what must not be in it. */
+/** Records log lines, so that tests can search them for secrets. */
 export class Lines implements Log {
   readonly all: string[] = [];
   private readonly note = (line: string) => void this.all.push(line);
@@ -28,7 +28,7 @@ export class Lines implements Log {
   error = this.note;
 }
 
-/** A cluster's entry: the engine that is asked, and those of its other nodes. */
+/** A cluster's entry: the main engine, and those of its other nodes. */
 export interface Place {
   host: string;
   engines?: { host: string; node?: string }[];
@@ -40,7 +40,7 @@ export interface Given {
   signal?: AbortSignal;
   progress?: RunContext['progress'];
   safetyBackup?: boolean;
-  /** A plan before, with other choices. */
+  /** An earlier plan with other choices. */
   known?: RestorePlan;
 }
 
@@ -54,7 +54,7 @@ export class Site {
     return new Site(await mkdtemp(join(tmpdir(), 'cluster-backup-swarm-')));
   }
 
-  /** One that is there already. */
+  /** Opens an existing folder. */
   static at(folder: string): Site {
     return new Site(folder);
   }
@@ -125,13 +125,13 @@ export class Site {
     );
   }
 
-  /** Plans, and does it. */
+  /** Plans and runs a restore. */
   async restore(ref: SourceRef, engine: Place, given: Given = {}): Promise<ChangeResult[]> {
     const plan = await this.plan(ref, engine, given);
     return (await this.carryOut(ref, engine, plan, given)).changes ?? [];
   }
 
-  /** What the next start does with what a killed run has left. */
+  /** Cleans up after a killed run, as the next start does. */
   resume(engine: Place): Promise<string[]> {
     return this.with(engine, (parts) => resumeInterrupted(parts, this.context({})));
   }
@@ -166,7 +166,7 @@ export function changeOf(plan: RestorePlan, id: string) {
 
 const BUILT_IN = ['bridge', 'host', 'none', 'ingress', 'docker_gwbridge'];
 
-/** Takes everything off an engine but its images and its swarm. */
+/** Removes everything from an engine except its images and its swarm. */
 export async function wipe({ socket }: RunningEngine): Promise<void> {
   type Item = Record<'ID' | 'Id' | 'Name', string>;
   const info = (await ask(socket, 'GET', '/info')) as { Swarm: { LocalNodeState: string } };
@@ -184,7 +184,7 @@ export async function wipe({ socket }: RunningEngine): Promise<void> {
       ...(await list('/containers/json?all=1')).map(({ Id }) => `/containers/${Id}?force=1`),
       ...own.map(({ Id }) => `/networks/${Id}`),
       ...(Volumes ?? []).map(({ Name }) => `/volumes/${Name}`),
-      // Nobody can remove these. While one is there it may still make its container, and with it a volume.
+      // Tasks can't be removed. While one exists, it may still create its container and a volume.
       ...(await ofSwarm('tasks')),
     ];
   };

@@ -17,10 +17,10 @@ import type { SwarmManifest } from '../../../src/systems/swarm/archive/layout';
 import { formatById } from '../../../src/systems/formats';
 
 const silent = () => undefined;
-/** Milliseconds between tries; people get a quarter of a minute together. */
+/** Delays between attempts. In production they add up to 15 seconds. */
 const PAUSES = [50, 100, 200, 400];
 
-/** A context that remembers the phases it was told. */
+/** A context that records the reported phases. */
 export function context(signal = new AbortController().signal): RunContext & { phases: string[] } {
   const phases: string[] = [];
   return {
@@ -34,7 +34,7 @@ export function context(signal = new AbortController().signal): RunContext & { p
   };
 }
 
-/** A state folder of its own, and adapters that are closed with it. */
+/** A temporary state folder, and adapters that are closed with it. */
 export class Station {
   readonly #opened: ItemisedAdapter[] = [];
 
@@ -97,7 +97,7 @@ export async function save(
   }
 }
 
-/** The manifest stands first in an archive. */
+/** The manifest is the first member of an archive. */
 export function manifestOf({ bytes }: Saved): SwarmManifest {
   const text = bytes.subarray(512, 512 + 100_000).toString();
   return JSON.parse(text.slice(0, text.indexOf('\n}\n') + 2)) as SwarmManifest;
@@ -106,7 +106,7 @@ export function manifestOf({ bytes }: Saved): SwarmManifest {
 export { refused } from '../../support/refused';
 export { createService, running, untilRunning } from '../../support/swarm/services';
 
-/** Ids of all containers and images that we have made and not removed, as one text. */
+/** Returns the IDs of all containers and images that we created and did not remove, as one text. */
 export async function traces(engine: RunningEngine): Promise<string> {
   const filters = encodeURIComponent(JSON.stringify({ label: ['cluster-backup.run'] }));
   const list = async (path: string) =>
@@ -119,7 +119,7 @@ export async function traces(engine: RunningEngine): Promise<string> {
   return [...containers, ...labelled, ...named].map(({ Id }) => Id).join('\n');
 }
 
-/** Runs a shell in the folder of a volume, which is made where it is not there. A container would take a second more. */
+/** Runs a shell in a volume's folder, creating the volume if needed. A container would take a second longer. */
 export async function inVolume(
   engine: RunningEngine,
   volume: string,
@@ -129,7 +129,7 @@ export async function inVolume(
   return run('sh', ['-ec', script], { cwd: join(engine.dataRoot, 'volumes', volume, '_data') });
 }
 
-/** A service's spec as the engine has it, without what docker's own tool fills in. */
+/** Returns a service's spec from the engine, without the defaults that Docker's own tool adds. */
 export async function specOf(
   engine: RunningEngine,
   service: string,

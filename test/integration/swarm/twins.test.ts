@@ -43,7 +43,7 @@ describe('Docker Swarm: two nodes with one host name', function () {
     const { warnings, servers } = await adapter.status(context());
     assert.match(warnings.join('\n'), /2 nodes have the host name twin/);
     assert.equal(new Set(servers.map(({ name }) => name)).size, 2);
-    // The same names with every run: a volume keeps its id.
+    // The names are the same in every run, so a volume keeps its ID.
     assert.deepEqual(
       manifestOf(await save(adapter, { mode: 'live' }))
         .volumes.map(({ id }) => id)

@@ -9,7 +9,7 @@ import { waitFor } from '../../../src/sandbox/parts/wait';
 import { changeOf, Site } from './restoreSite';
 import { inVolume, refused } from './support';
 
-// Engine 20.10 tells the change time of the volume's folder as the time of its creation; newer ones do not.
+// Engine 20.10 reports the change time of a volume's folder as its creation time. Newer engines do not.
 describe('Docker Swarm: a volume that is written to stays the same volume', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
@@ -29,7 +29,7 @@ describe('Docker Swarm: a volume that is written to stays the same volume', func
   });
 
   const created = () => engine.docker('volume', 'inspect', '-f', '{{.CreatedAt}}', 'data');
-  /** Writes into its folder in a later second than the one that the engine tells. */
+  /** Writes into the volume's folder at least a second after the reported creation time. */
   const write = async (): Promise<void> => {
     const before = Date.parse((await created()).trim());
     const isLater = () => Date.now() > before + 1000 || undefined;

@@ -16,7 +16,7 @@ import { makePlace } from '../operations/support';
 import type { Place } from '../operations/support';
 import { context } from './support';
 
-/** A swarm, and the walk back from lost quorum as a person takes it there. */
+/** A swarm, and the steps that a user takes to recover its lost quorum. */
 export class Walk {
   readonly logged: string[] = [];
   readonly #operations: Operations;
@@ -33,7 +33,7 @@ export class Walk {
     });
   }
 
-  /** Starts a swarm, does something with it, and ends it. */
+  /** Starts a swarm, runs the scenario, and stops the swarm. */
   static async on(
     count: number,
     options: SwarmOptions,
@@ -76,7 +76,7 @@ export class Walk {
     return { ...context(), log: { debug: keep, info: keep, warn: keep, error: keep } };
   }
 
-  /** A new connection each time: nothing is remembered in between. */
+  /** Uses a new connection each time, so that nothing is cached. */
   async #cluster([main, ...others]: readonly RunningEngine[]): Promise<ResolvedCluster> {
     const system = systemById('swarm');
     const entry = {

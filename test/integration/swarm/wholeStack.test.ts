@@ -22,7 +22,7 @@ const SECRETS = {
   'web_key.txt': 'hush-key-"8d2e"\nsecond line\n',
   'api_token.txt': 'hush-token-c06a5',
 };
-/** What must be nowhere: the beginning of each value, as its end may be written in several ways. */
+/** Texts that must not appear anywhere. Only the start of each value, as its end may be escaped in several ways. */
 const HIDDEN = [PASSPHRASE, 'hush-db-4b1f90', 'hush-key-', 'hush-token-c06a5'];
 
 /** A PostgreSQL whose password comes from a secret; it starts only with its config and its secret. */
@@ -129,7 +129,7 @@ describe('A complete stack, from one encrypted file and a registry', function ()
   const fill = (engine: RunningEngine) =>
     sql(engine, 'CREATE TABLE orders AS SELECT n FROM generate_series(1, 5000) n');
 
-  /** Everything runs, with the rows, configs and secrets that it had. */
+  /** Checks that everything runs with its original rows, configs and secrets. */
   const checkShop = async (engine: RunningEngine) => {
     assert.equal(await sql(engine, 'SELECT count(*), sum(n) FROM orders'), '5000|12502500\n');
     assert.equal(await inContainer(engine, 'web', 'wget -qO- http://127.0.0.1:8080/'), PAGE);

@@ -22,7 +22,7 @@ import type { Place } from '../operations/support';
 
 const exec = promisify(execFile);
 
-/** What "inspect --json" tells of such a backup. */
+/** The output of "inspect --json" for a UCP backup. */
 interface UcpDocument {
   product: { id: string; title: string };
   encryption: { kind: string };
@@ -76,7 +76,7 @@ describe('backups of UCP and MKE, opened', function () {
     await writeFile(join(home, 'pass'), passphrase);
     const plain = await write('plain', archive);
     const sealed = join(place.folder, 'sealed');
-    // As the product does: a symmetric message, nothing compressed.
+    // Like UCP: a symmetric message without compression.
     await exec(
       gpg,
       ['--batch', '--yes', '--quiet', '--pinentry-mode', 'loopback', '--passphrase-file']
@@ -159,7 +159,7 @@ describe('backups of UCP and MKE, opened', function () {
     const other = await tarWith([{ name: 'etc/hosts', content: 'x' }]);
     for (const name of ['other.tar', 'note']) await writeFile(join(folder, name), other);
     await copyFile(join(folder, 'sealed'), join(folder, 'mail.txt.gpg'));
-    // What changed just now may still be copied.
+    // Waits, because a file that just changed may still be being copied.
     await sleep(2_500);
     const clusters = [{ name: 'prod', system: 'ucp' }];
     const { adopted } = await operations.tidyVault({ vault: place.vault, clusters }, context);
@@ -172,7 +172,7 @@ describe('backups of UCP and MKE, opened', function () {
       ([name, bytes]) => `${name} ucp ucp ${bytes === archive ? 'none ok' : 'passphrase '}`,
     );
     assert.deepEqual(shown.sort(), expected.sort());
-    // The same file of a vault, opened as a file: the manifest beside it is its own.
+    // A vault's file that is opened by path uses the manifest next to it.
     const path = join(folder, 'plain.tar');
     const { manifest } = await openPath(path);
     assert.deepEqual([manifest?.cluster, manifest?.origin.kind], ['prod', 'adopted']);
@@ -204,7 +204,7 @@ describe('backups of UCP and MKE, opened', function () {
     assert.match(out, /Product +Docker UCP 3\.2\.5\n/);
     assert.match(out, /Made on manager +manager1\n/);
     assert.match(out, /Label +nightly\n/);
-    // One that belongs to another file says nothing of this one.
+    // A manifest of another file is ignored.
     await writeFile(beside, JSON.stringify({ ...told, file: 'b.ucp.tar' }));
     assert.equal((await openPath(path)).product.title, 'UCP or MKE backup');
   });

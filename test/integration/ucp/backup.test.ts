@@ -135,7 +135,7 @@ describe('Backing up UCP and MKE by their own container', function () {
 
         const other = await UcpSite.make(engine);
         const second = other.operations.backup({ cluster: other.cluster(), origin }, testContext());
-        // Up to 3.1 the controller is stopped by then; its label is there all the same.
+        // Up to 3.1, the controller is stopped by now, but its label still exists.
         const { message } = await refused(second, 'ucp.busy');
         assert.match(message, /backup of .*ucp:.* runs since .*another run of Cluster Backup/);
         const plan = await other.adapter().planBackup?.({ mode: 'container' }, testContext());

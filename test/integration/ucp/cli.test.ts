@@ -60,7 +60,7 @@ describe('The command line and UCP, from the backup to the plan of its restore',
       .filter((line) => severity === undefined || line.severity === severity)
       .map((line) => line.code);
 
-  // Who encrypts makes no difference to the version: backup.test.ts has both with each.
+  // The kind of encryption is independent of the version. backup.test.ts tests all combinations.
   for (const { version, rule, cluster } of [
     { version: '3.1.16', rule: 'older', cluster: 'theirs' },
     { version: '3.8.1', rule: 'current', cluster: 'ours' },
@@ -148,7 +148,7 @@ describe('The command line and UCP, from the backup to the plan of its restore',
     });
   }
 
-  // Comes after the others, which its place outside of a block would not.
+  // In its own block, because mocha would run a bare test before the other blocks.
   describe('afterwards', () => {
     it('leaves the passphrase in nothing that was printed and in no file', async () => {
       const forms = [PASSPHRASE, JSON.stringify(PASSPHRASE).slice(1, -1)];

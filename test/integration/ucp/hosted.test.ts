@@ -38,7 +38,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     folder = join(site.folder, 'backups');
     swarm = await startSwarm(2);
     [asked, other] = swarm.managers as unknown as [RunningEngine, RunningEngine];
-    // A folder that only that manager has: both see this machine's files otherwise.
+    // Mounts a folder that only that manager has. Otherwise both see this machine's files.
     await runInNode(
       other.node,
       ...['sh', '-ec', 'mkdir -p "$1"; mount -t tmpfs -o mode=777 backups "$1"', 'sh', folder],
@@ -99,7 +99,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     const decryption = { passphrase: OURS };
     const { verification } = await site.operations.verify({ source, decryption }, context());
     assert.equal(verification.result, 'ok');
-    // What is in it is the file that lies there, byte by byte.
+    // The decrypted content equals the file on the manager.
     const plain = await createEncryptor().decrypt(createReadStream(path), decryption);
     const hash = createHash('sha256');
     for await (const chunk of plain as AsyncIterable<Buffer>) hash.update(chunk);
@@ -123,7 +123,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     const there = await onManager('sha256sum "$1/$2"', made.name);
     assert.equal(manifest.sha256.stored, there.split(' ')[0]);
     assert.match(path, /\.ucp\.tar\.gpg$/);
-    // A cluster with another passphrase, or with none, needs to be told.
+    // A cluster with another passphrase, or none, needs the passphrase as an argument.
     const plain = await cluster();
     const fetch = (of2: ResolvedCluster, passphrase?: string) =>
       site.operations.fetchHosted(
@@ -214,7 +214,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     const [, signal] = (await once(child, 'close')) as [unknown, string | null];
     assert.equal(signal, 'SIGKILL');
     assert.notEqual(await traces(other), '');
-    // It counts as cut off at once: its process is gone.
+    // The run counts as interrupted at once, because its process is gone.
     const said = await site.operations.resume({ cluster: of }, context());
     assert.ok(
       said.some((line) => line.includes(other.hostname)),
@@ -227,7 +227,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
   });
 });
 
-/** Names of what lies in a vault, locks aside. */
+/** Lists the vault's files, except locks. */
 async function vaultFiles(vault: string): Promise<string[]> {
   const files = await readdir(vault, { recursive: true, withFileTypes: true });
   return files

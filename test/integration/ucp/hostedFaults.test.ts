@@ -130,7 +130,7 @@ describe('UCP: backups over the HTTP API of the stand-in server', function () {
     const running = create();
     running.catch(() => undefined);
     await until('it to be begun', () => server.backups.length === 1);
-    // Another vault: no lock of ours stands in its way.
+    // Uses another vault, so that our own lock does not block the backup.
     const other = await HostedSite.make();
     try {
       const of = await other.cluster(entry(), { password: server.admin.password });

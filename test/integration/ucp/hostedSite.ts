@@ -8,7 +8,7 @@ import { resolveCluster } from '../../../src/app/resolvedCluster';
 import type { ResolvedCluster } from '../../../src/app/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 
-/** A folder with a vault and a journal, and the operations as callers use them. */
+/** A folder with a vault and an activity log, and the operations as callers use them. */
 export class HostedSite {
   readonly operations: Operations;
   readonly vault: string;
@@ -29,7 +29,7 @@ export class HostedSite {
     return new HostedSite(await mkdtemp(join(tmpdir(), 'cb-hosted-')));
   }
 
-  /** A cluster as a configuration file would have it. */
+  /** Returns a configured cluster. */
   async cluster(
     fields: Record<string, unknown>,
     secrets: Record<string, string> = {},

@@ -71,7 +71,7 @@ describe('A backup of UCP that is cut off', function () {
     await site.assertClean();
     assert.deepEqual(await site.parts(), before);
 
-    // The next backup does the same by itself.
+    // The next backup cleans up automatically.
     await killed();
     await site.operations.backup({ cluster: site.cluster(), origin }, testContext());
     await site.assertClean(1);

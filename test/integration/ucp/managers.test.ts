@@ -152,7 +152,7 @@ describe('UCP on three managers', function () {
       const { version, warnings } = await adapter.status(testContext());
       assert.equal(version, VERSION);
       assert.match(warnings.join(), /different versions of UCP: 3\.1\.15, 3\.1\.16/);
-      // Each is asked by the image of its own version.
+      // Each manager is backed up with the image of its own version.
       const { manifest } = await stored(
         site.operations.backup(
           { cluster: site.cluster(engines()), on: names[2], origin: { kind: 'manual' } },

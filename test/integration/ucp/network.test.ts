@@ -77,7 +77,7 @@ describe('UCP at an engine that is reached over the network', function () {
       await site.assertClean(done + 1);
       assert.deepEqual(await site.parts(), before);
 
-      // Its controllers can be asked in the engine's own network only: what is told here is the archive's way in.
+      // The controllers are reachable only in the engine's network, so this tests only the upload of the archive.
       const adapter = createUcpAdapter(site.connected(fields), env, { state: site.state });
       try {
         const bytes = await readFile(path);

@@ -37,7 +37,7 @@ describe('The walk back from lost quorum with the stand-in of UCP', function () 
   it('leads from two killed managers of three to a healthy UCP', async () => {
     const [one, two, three] = swarm.engines as [RunningEngine, RunningEngine, RunningEngine];
     await installUcp(two, VERSION);
-    // What is left is not the entry's main engine.
+    // The surviving manager is not the entry's main engine.
     const engines = [one, two, three];
     site = new RestoreSite(place, [two]);
     const sums = await volumeSums(two);
@@ -99,7 +99,7 @@ describe('The walk back from lost quorum with the stand-in of UCP', function () 
     assert.equal(stepOf(restored, 'ucpHealthy').state, 'done');
     assert.equal(stepOf(restored, 'ucpNodes').state, 'optional');
 
-    // The others come back with what they knew, and join anew.
+    // The other managers come back with their old data, and rejoin.
     await Promise.all([one.startDaemon(), three.startDaemon()]);
     await until((walk) => (stepOf(walk, 'joinOthers').facts ?? []).length === 2);
     for (const engine of [one, three]) await take('joinOthers', { engine: engine.host });

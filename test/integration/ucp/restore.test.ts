@@ -68,7 +68,7 @@ describe('A restore of UCP into the stand-in', function () {
   };
   const remove = (): Promise<void> => removeUcp(engine);
 
-  /** Files of this person and of the vault that hold these words. */
+  /** Lists the user's and the vault's files that contain the text. */
   const filesWith = (text: string): Promise<string> =>
     run('sh', ['-c', 'grep -rlF -e "$1" "$2" || [ $? -eq 1 ]', 'sh', text, place.folder]);
 
@@ -137,7 +137,7 @@ describe('A restore of UCP into the stand-in', function () {
     const label = '{{index .Config.Labels "com.docker.ucp.version"}}';
     const version = await engine.docker('inspect', '--format', label, 'ucp-controller');
     assert.equal(version.trim(), '3.2.4');
-    // Back to where the others begin.
+    // Restores the state that the other tests expect.
     await site.restore(backup, { choices: { answers: { uninstall: '3.2.4' } } });
   });
 
@@ -218,7 +218,7 @@ describe('A restore of UCP into the stand-in', function () {
     await waitFor('the product to run', async () => (await runsLeft(engine)) !== '' || undefined, {
       timeoutMs: 180_000,
     });
-    // As a crash: nothing of ours gets to run any more.
+    // Simulates a crash, so none of our cleanup runs.
     await other.lab.stop();
     await assert.rejects(running, /The process of restore ended/);
     assert.notEqual(await runsLeft(engine), '');
@@ -307,7 +307,7 @@ describe('A restore of UCP into the stand-in', function () {
       const { plan } = await site.restore(backup, { payloads, told });
       assert.match(lineOf(plan, 'ucp.unlockKeyShown').detail ?? '', /docker inspect/);
       assert.equal(JSON.stringify([plan, told]).includes(key), false);
-      // Nor in manifest, journals or activities, nor in a container that is left.
+      // The key must not appear in the manifest, journals, activity log or a leftover container either.
       assert.ok(!refused.message.includes('AAAAAAAAAA'), refused.message);
       assert.equal(await filesWith(key), '');
       assert.notEqual(await filesWith('Restoring with'), '');

@@ -14,10 +14,10 @@ import type { UcpInstallation } from '../../standins/ucp/image';
 import { makePlace } from '../operations/support';
 import type { Place } from '../operations/support';
 
-/** What `install` put on an engine last. */
+/** The last installation on each engine. */
 const installed = new WeakMap<RunningEngine, string>();
 
-/** An engine with the stand-in on it, and a place for backups. */
+/** An engine with the mock UCP, and a vault. */
 export class UcpSite {
   readonly operations: Operations;
   readonly #opened: WholeAdapter[] = [];
@@ -39,7 +39,7 @@ export class UcpSite {
     return join(this.place.folder, 'state');
   }
 
-  /** This version in place of another; where it runs already, nothing happens. */
+  /** Installs this version, unless it is already running. */
   async install(version: string, how: UcpInstallation = {}): Promise<void> {
     await setFault(this.engine, undefined);
     const wanted = JSON.stringify([version, how]);
@@ -77,7 +77,7 @@ export class UcpSite {
     return adapter;
   }
 
-  /** What of a run must not stay: the container, a backup, a journal; and UCP runs. */
+  /** Asserts that a run left no container, backup or journal behind, and that UCP is running. */
   async assertClean(backups = 0): Promise<void> {
     for (const name of ['ucp', 'ucp-phase2']) {
       assert.deepEqual(await this.containers(name), [], `the container ${name}`);
@@ -101,9 +101,9 @@ export class UcpSite {
     return all.filter((container) => container.name === name).map(({ id }) => id);
   }
 
-  /** The product's own containers. */
+  /** Returns UCP's own containers. */
   async parts(): Promise<{ running: string[]; stopped: string[] }> {
-    // The stand-in's `ucp-reconcile` holds its tree and never runs.
+    // The mock's `ucp-reconcile` container only stores its files and never runs.
     const all = (await containersOf(this.engine)).filter(({ name }) =>
       /^ucp-(?!reconcile|phase2)/.test(name),
     );
@@ -125,7 +125,7 @@ export class UcpSite {
   }
 }
 
-/** What GnuPG and tar themselves make of a file. */
+/** Lists a file's members with the real GnuPG and tar. */
 export async function listByGnuPg(path: string, passphrase: string): Promise<string[]> {
   const home = await mkdtemp('/tmp/cb-gpg-');
   try {

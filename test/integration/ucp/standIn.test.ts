@@ -38,7 +38,7 @@ describe('The stand-in of UCP and MKE', function () {
     engine = await startEngine({ hostname: 'node1' });
   });
   after(async () => {
-    // It would go on without its folder for a while.
+    // The GnuPG agent would keep running for a while without its folder.
     const env = { ...process.env, GNUPGHOME: join(engine.folder, 'gnupg') };
     await run('gpgconf', ['--kill', 'all'], { env }).catch(() => undefined);
     await engine.stop();
@@ -66,7 +66,7 @@ describe('The stand-in of UCP and MKE', function () {
       await stop();
     }
   };
-  /** Members and what is in them; what the engine says of containers, and dumps, differ each time. */
+  /** Returns the members and their content. Container details and dumps differ each time. */
   const contents = async (tar: Buffer): Promise<Map<string, string>> => {
     const file = join(engine.folder, 'looked-into.tar');
     await writeFile(file, tar);

@@ -101,7 +101,7 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
         site.sent(/^POST \/projects/).map(({ body }) => body),
         [{ safe }],
       );
-      // Each line once, though the log was not there at first and ended before its seal.
+      // Each line appears once, although the log was missing at first and ended before its seal.
       const log = run.lines.filter((line) => /backup of feature|Storing|Done/.test(line));
       assert.deepEqual(log, [
         `Creating a ${mode} backup of feature/checkout`,
@@ -241,11 +241,11 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
       run.updates.some(({ phase }) => /Waiting for another activity/.test(phase)),
     );
     assert.deepEqual(site.sent(/^POST \/projects/), []);
-    // What fails meanwhile may pass too.
+    // Failures while waiting may be temporary too.
     const line = /^GET \/projects\/\w+\/environments\/main$/;
     const asked = () => site.sent(line).length;
     const before = asked();
-    // More often than one question is repeated by itself.
+    // More failures than a single request retries.
     site.standIn.faults.answers({ kind: 'answer', status: 500, body: 'x' }, { line, times: 4 });
     await until('it to go on waiting', () => asked() > before + 4);
     main.is_dirty = false;
@@ -253,7 +253,7 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
   });
 
   it('says that the role is missing where the platform offers no backup', async () => {
-    // Active for us, and still no link: as it is for a user without the role.
+    // The environment is active but has no backup link, as for a user without the role.
     site.standIn.environment('main').status = 'active';
     const proxy = await countingProxy(site.standIn.apiAddress, /./, (text) =>
       text.replaceAll('"#backup"', '"#other"'),
@@ -263,7 +263,7 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
       const plan = await site.operations.planBackup({ cluster, mode: 'live' }, site.context());
       const line = plan.items.find(({ severity }) => severity === 'blocker');
       assert.equal(line?.code, 'upsun.notOffered');
-      // It is read once more before that is said.
+      // The environment is read again before the error is reported.
       assert.ok(site.sent(/^GET \/projects\/\w+\/environments\/main$/).length >= 1);
       const create = hosted(site.operations.backup({ cluster, mode: 'live' }, site.context()));
       await site.refused(create, 'upsun.notOffered');
@@ -296,7 +296,7 @@ describe('Upsun: backups of the stand-in, listed, made and deleted', function ()
     assert.ok(!(await site.list()).some(({ id }) => id === one.id));
     const again = site.operations.planHostedRemove({ cluster, ref }, site.context());
     await site.refused(again, 'upsun.unknownBackup');
-    // Without its environment it is searched for.
+    // Without an environment in the reference, the backup is searched for.
     const automated = backups.find((backup) => backup.automated);
     const found = await site.operations.planHostedRemove(
       { cluster, ref: { id: automated?.id ?? '' } },

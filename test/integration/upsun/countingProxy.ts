@@ -1,18 +1,18 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-/** Stands between us and the stand-in: counts what is asked at the same time, and may change what is answered. */
+/** A proxy for the mock that counts concurrent requests, and can change responses. */
 export interface CountingProxy {
   address: string;
-  /** The most requests that were open at the same time. */
+  /** The maximum number of concurrent requests. */
   most(): number;
   reset(): void;
   close(): Promise<void>;
 }
 
 /**
- * @param counted paths that count
- * @param change of the text of each answer
+ * @param counted the paths to count
+ * @param change transforms the text of each response
  */
 export async function countingProxy(
   target: string,

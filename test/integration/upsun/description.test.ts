@@ -62,7 +62,7 @@ describe('The description of Upsun that is this project’s own', function () {
       const [ours, theirs] = [facts(own, path, method), facts(vendors, path, method)];
       assert.deepEqual(ours.body, theirs.body);
       assert.deepEqual(ours.reply, theirs.reply);
-      // Of the many filters those that are used here; of the path all.
+      // Our description has only the filters that we use, but all path parameters.
       for (const [name, parameter] of Object.entries(ours.parameters)) {
         assert.deepEqual(parameter, theirs.parameters[name], name);
       }

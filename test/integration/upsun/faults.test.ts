@@ -45,7 +45,7 @@ describe('Upsun: what can go wrong with the stand-in', function () {
     assert.equal((await create()).state, 'ready');
     assert.ok(tokens() >= 2, String(tokens()));
     site.standIn.faults.clear();
-    // Where the platform refuses every one, that is told after the second.
+    // If the platform refuses every token, the error is reported after the second.
     const before = tokens();
     site.standIn.faults.answers({ kind: 'answer', status: 401, body: '{"error":"no"}' });
     const cluster = await site.cluster();
@@ -56,7 +56,7 @@ describe('Upsun: what can go wrong with the stand-in', function () {
   });
 
   it('tokens that hold for a shorter time than an activity takes are renewed on the way', async () => {
-    // A new one has to last until it is used, on a busy machine too.
+    // A new token must last until it is used, even on a busy machine.
     await start({ step: 2000, tokenSeconds: 3 });
     assert.equal((await create()).state, 'ready');
     assert.ok(tokens() > 2, String(tokens()));

@@ -53,7 +53,7 @@ describe('Upsun: odd answers, many environments and a crash, with the stand-in',
     );
     await site.refused(listing, 'core.cancelled');
     const asked = site.sent(/\/backups$/).length;
-    // Twenty were answered, and no more than `parallel` are under way besides.
+    // Twenty were answered, and at most `parallel` more are in flight.
     assert.ok(asked <= 20 + 6, String(asked));
   });
 
@@ -129,7 +129,7 @@ describe('Upsun: odd answers, many environments and a crash, with the stand-in',
       { kind: 'answer', status: 400, body: JSON.stringify({ message: `you sent ${apiToken}` }) },
       { line: /^POST \/oauth2/ },
     );
-    // Another address, so that no token of before is at hand.
+    // Another address, so that no cached token is used.
     const proxy = await countingProxy(site.standIn.authAddress, /./);
     try {
       const cluster = await site.cluster({ authAddress: proxy.address });

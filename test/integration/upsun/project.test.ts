@@ -10,7 +10,7 @@ describe('Upsun: a project of the stand-in, found and looked at', function () {
   beforeEach(async () => (site = await UpsunSite.start()));
   afterEach(() => site.finish());
 
-  /** As *Add Cluster* has it in the middle: fields that are asked later are not there. */
+  /** The cluster halfway through *Add Cluster*, without the fields that are asked for later. */
   const halfway = async (fields: Record<string, unknown> = {}): Promise<ResolvedCluster> => {
     const cluster = await site.cluster();
     const { apiAddress, authAddress } = site.standIn;

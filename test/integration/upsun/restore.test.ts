@@ -10,7 +10,7 @@ describe('Upsun: backups of the stand-in, restored', function () {
   beforeEach(async () => (site = await UpsunSite.start()));
   afterEach(() => site.finish());
 
-  /** The newest made by hand of an environment. */
+  /** Returns the newest manual backup of an environment. */
   const manual = (environment: string): Backup => {
     const found = site.standIn
       .project()
@@ -174,7 +174,7 @@ describe('Upsun: backups of the stand-in, restored', function () {
     await site.refused(carryOut(planned), 'core.notRestorable');
     backup.restorable = true;
     const good = await plan(backup);
-    // It goes between plan and restore.
+    // The backup is deleted between the plan and the restore.
     backup.status = 'DELETING';
     await site.refused(carryOut(good), 'core.planChanged');
     assert.deepEqual(restores(), []);

@@ -64,7 +64,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
   const patches = () => standIn.requests.filter(({ line }) => line.startsWith('PATCH '));
   const held = () => standIn.project().settings.data_retention;
   const production = ({ kinds }: RetentionSettings) => kinds.find(({ id }) => id === 'production');
-  /** Reads back for a moment only. */
+  /** Uses a short timeout for reading the settings back. */
   const hasty = async <T>(use: (retention: UpsunRetention) => Promise<T>): Promise<T> => {
     const connections = new UpsunConnections(cluster.connected);
     try {
@@ -115,7 +115,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
       times,
       [...times].sort((a, b) => b - a),
     );
-    // An environment whose id is of two parts, and one that is not active.
+    // One environment has a slash in its ID, and one is inactive.
     const branches = kinds[2]?.existing?.map(({ group }) => group);
     assert.deepEqual(branches, ['feature/checkout', 'feature/old-idea']);
     assert.equal(
@@ -164,7 +164,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
         default_config: { manual_count: 5, schedule: [{ interval: '6h', count: 4 }] },
       };
       standIn.project().settings.data_retention = { production: before, staging };
-      // The limits are not named: they stay.
+      // Limits that are not specified are kept.
       const planned = await plan('production', daily(7));
       const written = await write(planned);
       const sent = {
@@ -226,7 +226,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
       /manual\) will be deleted immediately: limit of 1 .*\. Currently it is kept/,
     );
     assert.match(eu?.title ?? 'of main-eu', /of main-eu/);
-    // A longer policy takes nothing away.
+    // A longer retention deletes nothing.
     assert.deepEqual(codes(await plan('production', daily(30))), [
       'info upsun.retentionExperimental',
     ]);
@@ -278,7 +278,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
       staging: { max_backups: 3, default_config: { manual_count: 1, schedule: [] } },
     };
     await refused(write(fresh), 'core.planChanged');
-    // The adapter looks by itself, too.
+    // The adapter checks this too.
     await hasty((retention) => refused(retention.write(fresh, context()), 'core.planChanged'));
     assert.deepEqual(patches(), []);
   });
@@ -317,7 +317,7 @@ describe('Upsun: how long backups are kept, against the stand-in', function () {
         progress: (update) => {
           c.progress(update);
           if (update.phase !== 'Reading the new settings') return;
-          // Not yet while it is asked for the first time.
+          // Applies the change only after the first read.
           setTimeout(() => {
             const sent = bodyOf(planned.request) as {
               data_retention: NonNullable<ReturnType<typeof held>>;

@@ -15,15 +15,15 @@ import type { ProgressUpdate, RunContext } from '../../../src/core/ports';
 import { startUpsunStandIn } from '../../standins/upsun/standIn';
 import type { UpsunStandIn, UpsunStandInOptions } from '../../standins/upsun/contract';
 
-/** A context that remembers all it was told. */
+/** A context that records progress and log lines. */
 export type Told = RunContext & { updates: ProgressUpdate[]; lines: string[] };
 
-/** A stand-in of Upsun, and the operations as callers use them. */
+/** A mock Upsun, and the operations as callers use them. */
 export class UpsunSite {
   readonly operations: Operations;
-  /** What they were made with. */
+  /** The options that the operations were created with. */
   readonly options: OperationsOptions;
-  /** All that was said anywhere, to be searched for secrets. */
+  /** All output, to be searched for secrets. */
   readonly #said: string[] = [];
 
   private constructor(
@@ -41,7 +41,7 @@ export class UpsunSite {
     return new UpsunSite(await startUpsunStandIn(options), folder);
   }
 
-  /** A cluster as a configuration file would have it. */
+  /** Returns a configured cluster. */
   async cluster(
     fields: Record<string, unknown> = {},
     token = this.standIn.apiToken,
@@ -88,7 +88,7 @@ export class UpsunSite {
     };
   }
 
-  /** Expects one of our errors, and gives it to look at. */
+  /** Expects one of our errors and returns it. */
   async refused(promise: Promise<unknown>, code: string): Promise<ClusterBackupError> {
     const error: unknown = await promise.then(
       () => assert.fail(`it went well, and ${code} was expected`),
@@ -106,7 +106,7 @@ export class UpsunSite {
     return (await this.operations.listHosted({ cluster }, this.context())).backups;
   }
 
-  /** What was asked that began with this. */
+  /** Returns the requests whose line matches. */
   sent(line: RegExp): { line: string; body: unknown }[] {
     return this.standIn.requests
       .filter((request) => line.test(request.line))
@@ -116,7 +116,7 @@ export class UpsunSite {
       }));
   }
 
-  /** What must hold at the end of each test, whatever happened in it. */
+  /** Checks the invariants at the end of each test. */
   async finish(): Promise<void> {
     const { standIn } = this;
     standIn.hold(false);
@@ -132,7 +132,7 @@ export class UpsunSite {
     for (const secret of new Set([standIn.apiToken, ...bearers])) {
       assert.ok(!all.includes(secret), 'a secret was told');
     }
-    // The API token is for whoever gives out access tokens, and for nobody else.
+    // The API token may be sent only to the token endpoint.
     for (const { line, headers, body } of standIn.requests) {
       if (line.startsWith('POST /oauth2/token')) continue;
       const shown = `${line} ${body} ${JSON.stringify(headers)}`;

@@ -12,7 +12,7 @@ const OLD = `/projects/${SHOP}/environments/feature%2Fold-idea`;
 describe('The stand-in of Upsun', function () {
   this.timeout(180_000);
   let site: Site;
-  /** A test that asks for what is wrong says so; all others must not break a description. */
+  /** Violations of the API description that a test causes on purpose. Any other one is a failure. */
   let expected: RegExp[];
   const start = async (options: UpsunStandInOptions = {}): Promise<Site> => {
     await site.standIn.stop();
@@ -37,7 +37,7 @@ describe('The stand-in of Upsun', function () {
 
   const links = (answer: Answer): Answer['links'] => answer.links;
   const ids = (answer: Answer): string[] => answer.list.map(({ id }) => id);
-  /** As a client does: the path of an href on the API's own address. */
+  /** Resolves an href's path against the API's address, as a client does. */
   const rebased = (href: string): string => {
     const { pathname, search } = new URL(href, 'https://nowhere.invalid');
     return pathname.replace(/^\/api/, '') + search;
@@ -426,7 +426,7 @@ describe('The stand-in of Upsun', function () {
   });
 });
 
-/** Asks until it is so. */
+/** Polls until the condition is true. */
 async function waitFor(isSo: () => Promise<boolean>): Promise<void> {
   const until = Date.now() + 30_000;
   while (!(await isSo())) {

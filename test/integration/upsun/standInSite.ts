@@ -3,7 +3,7 @@ import { startUpsunStandIn } from '../../standins/upsun/standIn';
 import type { UpsunStandIn, UpsunStandInOptions } from '../../standins/upsun/contract';
 import type { Activity, Backup, Environment, RetentionOfType } from '../../standins/upsun/model';
 
-/** What these tests look at in replies, of whatever kind; whether they are right is held against the descriptions. */
+/** The response fields that these tests read. Responses are validated against the API descriptions. */
 export interface Body extends Pick<Environment, 'id' | 'parent' | 'is_dirty'> {
   title: string;
   label: string;
@@ -20,21 +20,21 @@ export interface Body extends Pick<Environment, 'id' | 'parent' | 'is_dirty'> {
 export interface Answer {
   status: number;
   headers: Headers;
-  /** Of a reply that is an object. */
+  /** The response, if it is an object. */
   body: Body;
-  /** Of a reply that is a list. */
+  /** The response, if it is a list. */
   list: (Activity & Backup & Body)[];
-  /** Of a reply that is a map of references. */
+  /** The response, if it is a map of references. */
   refs: Record<string, Body>;
   links: Record<string, { href: string } | undefined>;
   text: string;
 }
 
-/** A stand-in, and a client of a few lines that asks it. */
+/** A mock Upsun, and a minimal client for it. */
 export interface Site {
   standIn: UpsunStandIn;
   ask(method: string, path: string, body?: unknown, headers?: object): Promise<Answer>;
-  /** Asks, and follows what is begun to its end. */
+  /** Sends a request, and waits for the activity that it starts. */
   done(method: string, path: string, body?: unknown): Promise<Activity>;
 }
 
@@ -77,7 +77,7 @@ export async function standInSite(options: UpsunStandInOptions = {}): Promise<Si
   };
 }
 
-/** An access token for its API token. */
+/** Exchanges the API token for an access token. */
 export async function exchange(
   standIn: UpsunStandIn,
   apiToken = standIn.apiToken,

@@ -27,7 +27,7 @@ async function fileOf(path: string, bytes: Buffer): Promise<LocalFile> {
   return { path, bytes: bytes.length, sha256 };
 }
 
-/** An answer as Amazon's, of what the server here has none of. */
+/** A response in Amazon's format, for cases that the test server does not produce. */
 const xml = (status: number, body: string): Fault => ({
   ...{ kind: 'answer', status, body },
   headers: { 'content-type': 'application/xml' },
@@ -68,7 +68,7 @@ describe('a place for copies', function () {
   let folder: string;
   let remove: () => Promise<void>;
   let s3: RunningS3;
-  /** Stands before the S3 server. */
+  /** A proxy for the S3 server. */
   let way: FaultProxy;
   let sftp: RunningProcess;
 
@@ -77,7 +77,7 @@ describe('a place for copies', function () {
     [s3, sftp] = await Promise.all([startS3(), startSftp(folder)]);
     way = await startFaultProxy(s3.endpoint);
     Object.assign(process.env, s3.env, { RCLONE_CONFIG: join(folder, 'rclone.conf') });
-    // An older rclone gets on with no certificates of its own there.
+    // An older rclone fails if this variable is set.
     Reflect.deleteProperty(process.env, 'AWS_CA_BUNDLE');
   });
   after(async () => {
@@ -270,7 +270,7 @@ describe('a place for copies', function () {
     assert.ok(lock);
     assert.deepEqual(await plainFiles(at), []);
     await assert.rejects(other.lock?.('prod') ?? Promise.resolve(), code('vault.locked'));
-    // Who uses the folder as a vault clears up as well.
+    // Opening the folder as a vault also cleans up.
     await writeFile(left, 'being written');
     const vault = openFolderVault({ folder: at, clock: { now: () => new Date() } });
     assert.deepEqual(await vault.recover('prod'), []);

@@ -18,7 +18,7 @@ import {
 /** Under Wine it takes a second to start a program. */
 const STRIDE = isWindows ? 7 : 1;
 
-/** A vault as the next start of the program finds and tidies it. */
+/** Opens and cleans up a vault, as the next start of the program does. */
 async function restart(folder: string) {
   const vault = openFolderVault({ folder, clock, settleMs: 0 });
   await vault.recover();
@@ -37,7 +37,7 @@ function backupAt(path: string): Backup {
   return { manifest, path, state: 'present' };
 }
 
-/** Whole backups and nothing else: each file with its manifest, and the manifest's checksum. */
+/** Asserts that the vault contains only intact backups: each file has a manifest and matches its checksum. */
 async function checkWhole(folder: string): Promise<Backup[]> {
   const vault = await restart(folder);
   const backups = await vault.list();
@@ -203,7 +203,7 @@ describe('a process killed in the middle of a change to the vault', function () 
   });
 });
 
-/** Recovers from another process. */
+/** Runs the cleanup in another process. */
 async function runRecover(folder: string): Promise<string[]> {
   const result = await runChild(folder, 'recover', 0);
   assert.equal(result.code, 0, result.errors);

@@ -73,7 +73,7 @@ describe('a vault on a disk that is full or read-only', function () {
   it('says that it is full when only the last bytes do not fit', async () => {
     const manifest = someManifest();
     const writer = await vault.create({ ...manifest, created: new Date(), ending: '.snap' });
-    // The last piece is less than the writer gathers, so that commit is what fails.
+    // The last chunk is smaller than the writer's buffer, so the commit is what fails.
     await writer.write(Buffer.alloc(11 * 2 ** 18 + 262_000));
     full = true;
     await assert.rejects(writer.commit({ ...manifest, sha256: {} }), withCode('vault.diskFull'));

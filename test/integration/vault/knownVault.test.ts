@@ -61,7 +61,7 @@ describe('A vault that knows itself, from the command line', function () {
     mount();
     assert.equal((await at.run(['create', 'prod'])).code, 0);
     const [first] = await ids();
-    // What lies on the share comes back with it.
+    // The share's files come back when it is mounted again.
     const share = join(at.folder, 'share');
     await cp(at.vault, share, { recursive: true });
     unmount();
@@ -98,7 +98,7 @@ describe('A vault that knows itself, from the command line', function () {
     assert.equal(begun.code, 0, begun.err);
     assert.equal((await at.run(['create', 'prod'])).code, 0);
     assert.equal((await ids()).length, 2);
-    // Disks that take turns at one place.
+    // Two disks are rotated at one mount point.
     await rm(at.vault, { recursive: true });
     await rename(other, at.vault);
     assert.equal((await at.run(['create', 'prod'])).code, 0);

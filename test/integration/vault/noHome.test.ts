@@ -7,7 +7,7 @@ import { startConsul } from '../../../src/sandbox/parts/consulServer';
 import type { RunningConsul } from '../../../src/sandbox/parts/consulServer';
 import { repositoryRoot, temporaryFolder } from '../../../src/sandbox/parts/folders';
 
-/** Of no user that this machine knows, so that it has no home either. */
+/** An unknown user ID, which therefore has no home folder. */
 const NOBODY = 54_321;
 
 describe('A service user without a home, from the command line', function () {
@@ -20,7 +20,7 @@ describe('A service user without a home, from the command line', function () {
     consul = await startConsul();
     folder = await temporaryFolder('no-home');
     await chmod(folder.path, 0o755);
-    // Where this project lies, others may not be allowed to read.
+    // Copies the program, because other users may not be able to read the project's folder.
     await cp(join(repositoryRoot, 'dist'), join(folder.path, 'dist'), { recursive: true });
     const vault = join(folder.path, 'vault');
     await mkdir(vault);

@@ -44,7 +44,7 @@ describe('several processes on one vault', function () {
     const child = await lockedChild();
     child.kill('SIGKILL');
     await once(child, 'close');
-    // By its heart alone it would count as alive for an hour.
+    // By its heartbeat alone, the owner would count as alive for an hour.
     const patient = openFolderVault({ folder, clock, staleMs: 3_600_000 });
     const lock = await patient.lock('prod', 'backup');
     assert.equal(lock.signal.aborted, false);
@@ -53,7 +53,7 @@ describe('several processes on one vault', function () {
 
   it('a holder on another machine counts as gone when its heart stops', async () => {
     await (await vault.lock('prod', 'backup')).release();
-    // As a machine leaves it that lost its power.
+    // The lock of a machine that lost power.
     const holder = {
       host: 'elsewhere',
       pid: 1,

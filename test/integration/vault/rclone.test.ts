@@ -50,7 +50,7 @@ describe('Copies by rclone', function () {
     await remove();
   });
 
-  /** Puts programs before those on PATH, until the test ends. */
+  /** Prepends a folder to PATH until the test ends. */
   const use = (programs: string): void => {
     process.env['PATH'] = `${programs}${delimiter}${environment['PATH'] ?? ''}`;
   };
@@ -109,7 +109,7 @@ describe('Copies by rclone', function () {
     const programs = join(folder, 'unprivileged');
     const rclone = await ensureDebianPackage('rclone', 'rclone', silent);
     await mkdir(programs);
-    // Root may read all: another user runs it then.
+    // Root can read everything, so rclone runs as another user.
     const user =
       process.getuid?.() === 0 ? 'setpriv --reuid 65534 --regid 65534 --clear-groups ' : '';
     await writeFile(join(programs, 'rclone'), `#!/bin/sh\nexec ${user}${rclone} "$@"\n`);

@@ -48,7 +48,7 @@ describe('a storage service that', function () {
     folder = await temporaryFolder('s3-mock');
     small = await fileOf('small', Buffer.from('hello'));
     large = await fileOf('large', randomBytes(30 * MB));
-    // Whatever a name becomes, nothing but this machine is reached.
+    // Resolves every name to this machine.
     Object.assign(dns, {
       lookup: (_: string, ...[options, callback]: (Found | { all?: boolean })[]) => {
         const done = (callback ?? options) as Found;
@@ -138,7 +138,7 @@ describe('a storage service that', function () {
       await assert.rejects(store.put(NAME, large, { signal: stop.signal, progress }));
       const before = count('s3:PutObject prod/x.snap 200');
       assert.equal(await store.put(NAME, large, context), check);
-      // Of four parts, at least two were there; one more shows what the service's checksums are worth.
+      // At least two of four parts were already uploaded. One more upload tests the service's checksums.
       const sent = count('s3:PutObject prod/x.snap 200') - before - 1;
       assert.ok(sent <= 3, `${sent} parts were sent again`);
       assert.equal(

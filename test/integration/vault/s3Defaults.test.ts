@@ -14,7 +14,7 @@ describe('A bucket without an endpoint in its address', function () {
   });
   after(() => folder.remove());
 
-  /** Lists copies in a network of its own, in which there is no other machine. @returns what was said of the attempt */
+  /** Lists copies in an isolated network namespace, and returns the output. */
   const attempt = (env: Record<string, string>): Promise<string> =>
     new Promise((resolve) => {
       const cli = join(repositoryRoot, 'dist', 'cli.js');

@@ -42,7 +42,7 @@ describe('The page of a backup, in a browser', function () {
   });
   after(() => page.close());
 
-  /** What the page wants to know of the contents, once it asks for it. */
+  /** Waits for the page to request matching contents. */
   const asked = (wanted: Partial<RowsQuery>) =>
     waitFor(
       'the page to ask',

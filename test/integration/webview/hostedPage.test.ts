@@ -88,7 +88,7 @@ describe('The page of a backup on a platform, in a browser', function () {
       (await page.sent()).map(({ type }) => type),
       ['ready', 'restore', 'plan', 'copyId', 'refresh', 'remove'],
     );
-    // Whoever is on a button stays there as the page is drawn anew.
+    // A button keeps the focus when the page is rendered again.
     await button('Delete…').focus();
     await show({ gone: true });
     assert.ok(await button('Delete…').isDisabled());
@@ -160,7 +160,7 @@ describe('The plan of a restore on the platform’s side, in a browser', functio
       { type: 'choose', edit: 1, choices, safetyBackup: true },
       { type: 'choose', edit: 2, choices, safetyBackup: false },
     ]);
-    // What it shows is not planned yet.
+    // The shown choices are not planned yet.
     assert.ok(await page.page.getByRole('button', { name: 'Restore…' }).isDisabled());
     await show({ edit: 2, choices, safetyBackup: false, plan: { ...plan, safetyBackup: false } });
     await page.page.getByRole('button', { name: 'Restore…' }).click();

@@ -4,7 +4,7 @@ import { PlanPage } from '../../support/planPage';
 import { change, itemisedPlan } from '../../support/plans';
 
 const ROWS = 2_000;
-/** What is felt as slow (ms); less than half of it is needed. */
+/** Longer than this feels slow. The page needs less than half of it. */
 const LIMIT_MS = 600;
 
 const many = (differing: Partial<PlannedChange> = {}): PlannedChange[] =>
@@ -53,7 +53,7 @@ describe('The page of a restore plan in a browser', function () {
     });
     const again = await page.show({
       plan: itemisedPlan(many({ chosen: false }), {
-        // Above the rows: what is looked at must not jump.
+        // A notice appears above the rows, which must not move the visible ones.
         items: [{ severity: 'warning', code: 'x', title: 'Something new', detail: 'to be read' }],
       }),
       edit: 1,
@@ -239,7 +239,7 @@ describe('The page of a restore plan in a browser', function () {
       },
       { type: 'give', id: 'secret/key', from: 'text' },
     ]);
-    // It can be taken back.
+    // The answer can be cleared.
     assert.equal(await find.getByText('Uninstall first: 1').count(), 1);
     await find.getByRole('button', { name: 'Clear' }).click();
     const last = (await page.sent()).at(-1);

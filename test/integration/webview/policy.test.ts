@@ -261,7 +261,7 @@ describe('The page of a cluster’s policy in a browser', function () {
       }
     });
     const ms = ((await worked()) - before) / 20;
-    // Generous: what takes longer than this is not fluent on any machine.
+    // A generous limit: anything slower would feel sluggish on any machine.
     assert.ok(ms < 500, `${ms} ms a step`);
   });
 

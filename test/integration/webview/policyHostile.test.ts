@@ -3,7 +3,7 @@ import type { PolicyRequest } from '../../../src/app/messages/policyMessages';
 import { backupsEvery, shownPolicy } from '../../support/policyPage';
 import { ScreenPage } from '../../support/screenPage';
 
-/** A tag that runs what it holds, one that leads elsewhere, and letters that turn round what follows. */
+/** A tag that runs a script, a link to a command, and characters that reverse the text direction. */
 const MARKUP = '<img src=x onerror="window.hacked=1"><a href="command:x">go</a>';
 const TURNED = '\u202egpj.exe\u2066\u200b';
 const HOSTILE = `${MARKUP}${TURNED}`;
@@ -82,7 +82,7 @@ describe('What others wrote, on the page of a cluster’s policy', function () {
       script.textContent = 'window.hacked = 2';
       document.body.append(script);
     }, MARKUP);
-    // Both are told of by the browser; each of them a sentence with the part of the policy that forbids it.
+    // The browser reports both violations, each with the directive that forbids it.
     const stopped = (part: RegExp) => screen.complaints.some((line) => part.test(line));
     for (const part of [/script-src 'nonce-/, /default-src 'none'/]) {
       await screen.page.waitForFunction(() => document.readyState === 'complete');

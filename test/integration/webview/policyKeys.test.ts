@@ -23,7 +23,7 @@ describe('The page of a cluster’s policy with the keyboard alone', function ()
   });
 
   const press = (key: string) => screen.page.keyboard.press(key);
-  /** Goes on by Tab until a control has the focus; fails where it never gets it. */
+  /** Presses Tab until the control has the focus. Fails if it never does. */
   const tabTo = async (wanted: Locator) => {
     for (let stop = 0; stop < MOST_STOPS; stop++) {
       await press('Tab');
@@ -33,7 +33,7 @@ describe('The page of a cluster’s policy with the keyboard alone', function ()
   };
 
   it('comes to every control once, in the order in which they stand, and shows where it is', async () => {
-    // Of the page, in its order: what a person could reach with the pointer.
+    // All controls that a user could click, in page order.
     const controls = await screen.page.evaluate(() => {
       const all = [
         ...document.querySelectorAll<HTMLElement>(
@@ -45,7 +45,7 @@ describe('The page of a cluster’s policy with the keyboard alone', function ()
         (one) => one.id || (one.getAttribute('aria-label') ?? one.textContent.trim().slice(0, 40)),
       );
     });
-    // The colour is the editor's.
+    // The editor normally provides this colour.
     await screen.page.evaluate(() => {
       document.documentElement.style.setProperty('--vscode-focusBorder', 'blue');
     });
@@ -54,7 +54,7 @@ describe('The page of a cluster’s policy with the keyboard alone', function ()
       await press('Tab');
       const at = await screen.page.evaluate(() => {
         const one = document.activeElement as HTMLElement;
-        // A filter shows it with its frame.
+        // A filter shows the focus on its frame.
         const frame = one.closest('.search');
         const isSeen = frame
           ? getComputedStyle(frame).borderColor === 'rgb(0, 0, 255)'

@@ -12,7 +12,7 @@ describe('The page of a platform’s retention in a browser', function () {
   afterEach(async () => {
     const { complaints } = screen;
     await screen.close();
-    // The page's policy forbids what it does not need: nothing may have tried.
+    // The page must not have violated its content security policy.
     assert.deepEqual(complaints, []);
   });
 
@@ -45,7 +45,7 @@ describe('The page of a platform’s retention in a browser', function () {
     await show();
     const figure = drawing();
     assert.equal(await figure.count(), 1);
-    // Two of the three automated ones there are go within days; the third is the first week's.
+    // Two of the three existing automated backups expire within days. The third is kept for the first week.
     assert.equal(await bars(figure, 'manual'), 2);
     const counts = await Promise.all(['1d', '1w', '1M'].map((lane) => bars(figure, lane)));
     assert.equal(
@@ -91,7 +91,7 @@ describe('The page of a platform’s retention in a browser', function () {
     const end = (await slider().getAttribute('aria-valuetext')) ?? '';
     const [, count] = /2027.*: (\d+) backups/.exec(end) ?? [];
     assert.equal(await rows.count(), Number(count));
-    // The same is to be read on the page, and the line of the drawing stands there.
+    // The page shows the same count, and the chart's line is at that date.
     assert.ok((await screen.page.locator('#at').innerText()).includes(`${count} backups`));
     const line = drawing().locator('line.date');
     assert.equal(await line.getAttribute('x1'), '100%');
@@ -147,7 +147,7 @@ describe('The page of a platform’s retention in a browser', function () {
     );
     await screen.page.getByText('One field is not valid.').waitFor();
     assert.ok(await review.isDisabled());
-    // The fields stay in their places, and what is typed stays.
+    // The fields do not move, and keep the typed text.
     const place = await kept(2).boundingBox();
     await every(1).fill('x');
     assert.equal((await kept(2).boundingBox())?.x, place?.x);

@@ -115,7 +115,7 @@ describe('a hook that is a command', function () {
 
   it('is ended with all that it started when its time is over', async () => {
     needs('taskkill /T');
-    // Time for two programs to start on a busy machine: what was not begun yet could not be ended.
+    // Leaves time for both programs to start on a busy machine, or there would be nothing to kill.
     const { failure } = await run(stubborn, { timeout: 6_000, grace: 200 });
     assert.equal(failure?.code, 'agent.hookTimeout');
     const pid = await pidIn('deaf');

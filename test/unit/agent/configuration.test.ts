@@ -25,7 +25,7 @@ describe('the agent’s configuration', () => {
     createAgentConfiguration({ files: () => [file], defaultVault: '/nowhere', log });
   const write = async (clusters: Record<string, unknown>, more: Record<string, unknown> = {}) => {
     await writeFile(file, JSON.stringify({ vault: './vault', ...more, clusters }, null, 2));
-    // Written within the same tick of the disk's clock.
+    // Sets distinct times, because writes may fall within one tick of the file system's clock.
     await utimes(file, 1_000_000, (writes += 1));
   };
   const consul = { system: 'consul', address: 'http://127.0.0.1:8500' };
@@ -48,7 +48,7 @@ describe('the agent’s configuration', () => {
     assert.equal(configuration.find(held.key)?.connection.address, consul.address);
     assert.equal(log.lines.filter((line) => line.startsWith('error ')).length, 1);
 
-    // Still no good after another change, and then mended.
+    // Still invalid after another change, and then fixed.
     await write({ prod: { ...consul, adress: 'y', policy: { schedules } } });
     assert.equal((await configuration.clusters())[0]?.problem?.code, 'config.invalid');
     await write({ prod: { ...consul, policy: { schedules } } });

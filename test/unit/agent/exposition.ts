@@ -12,8 +12,8 @@ const HELP = new RegExp(`^# HELP (${NAME}) (.+)$`);
 const TYPE = new RegExp(`^# TYPE (${NAME}) (counter|gauge|histogram|summary|untyped)$`);
 
 /**
- * Reads the text format of Prometheus strictly (version 0.0.4): every line is what it has to be, help and type stand once
- * and before their samples, samples of a family stand together, none comes twice.
+ * Strictly parses the Prometheus text format (version 0.0.4). Every line must be valid, HELP and TYPE come once and
+ * before their samples, and the samples of a family are adjacent and unique.
  */
 export function parseMetrics(text: string): Exposition {
   if (!text.endsWith('\n')) throw new Error('The last line must end.');

@@ -1,7 +1,7 @@
 import type { AgentClusterState, AgentEvent, AgentState } from '../../../src/core/agent/ports';
 import type { Log } from '../../../src/core/ports';
 
-/** A log that is kept: `warn what was said`. */
+/** A log that records lines as `LEVEL MESSAGE`. */
 export function memoryLog(): Log & { lines: string[] } {
   const lines: string[] = [];
   const write = (level: string) => (message: string) => void lines.push(`${level} ${message}`);

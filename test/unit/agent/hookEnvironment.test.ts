@@ -62,7 +62,7 @@ describe('the environment of a hook', () => {
       },
       { connection: { token: { secret: 'stored' }, env: 'no reference' } },
     ]);
-    // Former passphrases are as secret as the present one.
+    // Previous passphrases are as secret as the current one.
     const names = ['A', 'B', 'C', 'D'];
     assert.deepEqual(
       [...found].sort(),

@@ -56,7 +56,7 @@ describe('hooks and notices', function () {
           (thrown: unknown) => thrown,
         ),
       );
-      // Nothing but the origin, wherever it is told.
+      // No part of the error may show more of the URL than its origin.
       assert.doesNotMatch(`${error.message} ${error.next} ${error.detail ?? ''}`, /T0|geheim/);
       return error;
     };
@@ -258,7 +258,7 @@ describe('hooks and notices', function () {
     controller.abort();
     const began = performance.now();
     await Promise.all(telling);
-    // One grace for each would be half a minute.
+    // A separate grace period for each would take half a minute.
     assert.ok(performance.now() - began < 20_000);
   });
 
@@ -278,7 +278,7 @@ describe('hooks and notices', function () {
     } finally {
       AbortSignal.any = any;
     }
-    // Of each try its own and the one of its limit.
+    // Two signals per attempt: its own and that of its timeout.
     assert.equal(followed.length, 2 * (4 + 3));
     assert.equal(new Set(followed).size, followed.length, 'none is followed twice');
   });

@@ -73,7 +73,7 @@ describe('a vault that may be dead', () => {
         changed();
       },
     );
-    // Its own timer holds nobody up.
+    // Keeps the event loop alive, which the listing's own timer does not.
     const awake = setInterval(() => undefined, 1_000);
     await next();
     const back = next();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isDeletedWithContainer } from '../../../src/app/container';
 
-/** As /proc/self/mountinfo has them in a dev container: the project, and a volume with a space in its name. */
+/** /proc/self/mountinfo of a dev container: the project, and a volume with a space in its name. */
 const MOUNTS = `612 398 0:55 / / rw,relatime master:121 - overlay overlay rw,lowerdir=/var/lib/docker
 613 612 0:58 / /proc rw,nosuid,nodev,noexec,relatime - proc proc rw
 640 612 8:1 /home/ada/shop /workspaces/shop rw,relatime - ext4 /dev/sda1 rw

@@ -37,7 +37,7 @@ describe('The tree of a backup that is no snapshot', () => {
     operations = createOperations({ ...places, by: 'a test', env: {} });
   });
   after(async () => {
-    // Windows keeps a folder as long as anything in it is open.
+    // Windows can't delete a folder while a file in it is open.
     for (const session of sessions) await operations.contentsClose({ session }, run);
     await folder.remove();
   });
@@ -112,7 +112,7 @@ describe('The tree of a backup that is no snapshot', () => {
   });
 
   it('gives files with holes', async () => {
-    // More than the pieces of zeros that an archive has in full.
+    // More chunks of zeros than an archive stores in full.
     const empty = Buffer.alloc((FULL_EMPTY_PIECES + 3) * PIECE_BYTES);
     empty.write('end', empty.length - 3);
     const tar = await tarWith([{ name: './mostly-empty', content: empty }]);
@@ -335,7 +335,7 @@ describe('The tree of a backup that is no snapshot', () => {
     assert.equal(await text(session, server), certificate('server'));
   });
 
-  /** What `find` lists by value: what is kept as a text, then what stands in files. */
+  /** Searches by value: first in stored texts, then in files. */
   const holding = async (session: number, text: string, secrets = false) => {
     const query = { session, text, by: 'value', limit: 1000, secrets } as const;
     const kept = await operations.contentsFind(query, run);
@@ -346,7 +346,7 @@ describe('The tree of a backup that is no snapshot', () => {
 
   it('is searched in the text of files, too, wherever it is cut', async () => {
     const config = Buffer.alloc(2_500_000, 'a line of a log\n');
-    // The header of the tar stands before it in the first piece.
+    // The first chunk also contains the tar header.
     const piece = PIECE_BYTES - 512;
     const ends = [FILE_BLOCK, 3 * FILE_BLOCK, piece, piece + PIECE_BYTES, config.length - 6];
     for (const [at, end] of ends.entries()) config.write(`needle-${at}.`, end - 4);
@@ -377,7 +377,7 @@ describe('The tree of a backup that is no snapshot', () => {
 
   it('is searched in files page by page, below a folder, and not in their private keys', async () => {
     const files = ['a', 'b', 'c'].map((name) => ({ name: `./${name}`, content: 'the same' }));
-    // It comes a second time: only that one is put back.
+    // A name occurs twice, and only the last entry is restored.
     const tar = await tarWith([
       ...files,
       { name: './key', content: KEY },

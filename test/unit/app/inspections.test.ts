@@ -154,7 +154,7 @@ describe('The sheet of a backup', () => {
       assert.equal(opened.notRestorable, undefined);
       assert.equal(told(opened).split('orders').length - 1, 1);
       assert.match(told(opened), /Could not be read.*Secrets have no payload\./);
-      // What could not have been asked for, or was not wanted, is no reason.
+      // Volumes that were unreachable or not chosen do not make the backup incomplete.
       for (const reason of ['notReached', 'notChosen'] as const) {
         assert.deepEqual(verdict(await lacking(reason)), ['good', 'Verified']);
       }
@@ -163,7 +163,7 @@ describe('The sheet of a backup', () => {
 
   describe('of UCP or MKE', () => {
     it('holds the vendor’s rule, volumes, and certificates with their end', async () => {
-      // Encrypted, and under a name that does not tell.
+      // Encrypted, with a name that does not reveal the format.
       const opened = await open('backup.tar', await encryptBytes(await ucpArchive()), 'ucp');
       const names = listed(opened.sheet.facts).map(([name]) => name);
       assert.ok(names.includes('Restore rehearsed'));
@@ -184,7 +184,7 @@ describe('The sheet of a backup', () => {
       const cut = await open('cut.ucp.tar', bytes.subarray(0, Math.floor(bytes.length * 0.7)));
       assert.deepEqual(verdict(cut), ['bad', 'Incomplete']);
       assert.match(JSON.stringify(cut.sheet.verdict.facts), /\d+ of \d+ volumes complete/);
-      // What did not come is not known to be missing.
+      // Files in the unreadable part are not reported as missing.
       assert.match(JSON.stringify(table(cut, 'conditions')), /not in the readable part/);
       const other = await tarWith([{ name: 'etc/hosts', content: 'x' }]);
       const none = await open('x.tar', other, 'ucp');

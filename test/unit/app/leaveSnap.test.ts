@@ -8,7 +8,7 @@ import type { UserFolders } from '../../../src/app/userFolders';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { clock, manifestFor, readAll, writeBackup } from '../vault/fixtures';
 
-/** What a user of VS Code as a snap has, in a home folder of its own. */
+/** A temporary home folder of a user who runs VS Code as a snap. */
 class Home {
   readonly to: UserFolders;
 

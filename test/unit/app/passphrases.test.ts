@@ -22,7 +22,7 @@ const context: RunContext = {
   log: { debug() {}, info() {}, warn() {}, error() {} },
 };
 const CONTENT = Buffer.alloc(300_000, 'what is in it ');
-/** Little is hashed for a passphrase, so that many can be tried. */
+/** A low hash count, so that many passphrases can be tried. */
 const quick = createEncryptor({ s2kCount: 0 });
 const operations = createPassphraseOperations();
 

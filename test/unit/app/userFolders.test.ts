@@ -14,7 +14,7 @@ describe('the folders of a user', () => {
   });
 
   it('are never those of a snap, which go with it', () => {
-    // As VS Code sets them: each second value is what the user had set.
+    // The values as VS Code sets them. The second of each pair is the user's original value.
     const snaps = [
       ['/home/ada/snap/code/227/.local/share', ''],
       ['/home/ada/snap/code-insiders/x1/.local/share', undefined],

@@ -16,7 +16,7 @@ describe('Asking many clusters', () => {
       operations: {
         status: () => {
           asked += 1;
-          // All keep silent until the last one is asked.
+          // No cluster responds until the last one is asked.
           if (asked === CLUSTERS) answer(status);
           return answered;
         },

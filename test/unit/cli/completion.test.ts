@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { asked, run } from './fakes';
 
 describe('completion', () => {
-  // As the shells hand them out: Bash takes "--config=FILE" apart.
+  // The words as shells pass them. Bash splits "--config=FILE".
   for (const words of [
     ['--config', '~/my\\ clusters.jsonc'],
     ['--config=~/my\\ clusters.jsonc'],

@@ -11,7 +11,7 @@ describe('the address that --to and --at take', () => {
   it('is a folder of this machine in full, and anything else as it was typed', () => {
     assert.equal(read('usb/100%'), join(cwd, 'usb', '100%'));
     assert.equal(read('./$HOME'), join(cwd, '$HOME'));
-    // No shell replaces it in "--to=~/copies".
+    // No shell expands the tilde in "--to=~/copies".
     assert.equal(read('~/copies'), join(homedir(), 'copies'));
     for (const text of ['s3://box/a%20b?region=eu', 'rclone:nas:a']) assert.equal(read(text), text);
   });

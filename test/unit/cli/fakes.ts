@@ -126,7 +126,7 @@ const parted: SystemDefinition = {
   },
 };
 
-/** A system that keeps backups itself. */
+/** A system that stores backups on its platform. */
 const keeping: SystemDefinition = {
   ...consul,
   id: 'keeping',
@@ -143,7 +143,7 @@ const keeping: SystemDefinition = {
   },
 };
 
-/** A system that says what a backup does before it starts, and lets one choose who takes it. */
+/** A system that shows a plan before a backup, and lets the user choose the node. */
 const announcing: SystemDefinition = {
   ...consul,
   id: 'announcing',
@@ -155,7 +155,7 @@ const announcing: SystemDefinition = {
   },
 };
 
-/** A platform that keeps all its backups itself, a group for each of its environments. */
+/** A platform that stores all its backups itself, grouped by environment. */
 export const platform: SystemDefinition = {
   ...consul,
   id: 'platform',
@@ -183,7 +183,7 @@ export const platform: SystemDefinition = {
   },
 };
 
-/** A platform that keeps its backups itself, beside which we keep exports. */
+/** A platform that stores its own backups, and also has exports for the vault. */
 const exporting: SystemDefinition = {
   ...platform,
   id: 'exporting',
@@ -201,18 +201,18 @@ const exporting: SystemDefinition = {
 };
 
 export interface World {
-  /** Undefined: the file is not there. */
+  /** The configuration, unless `noConfig` says that its file is missing. */
   config?: Partial<ParsedConfig>;
   noConfig?: boolean;
   backups?: Backup[];
-  /** What can't be read in the vault. */
+  /** Unreadable entries of the vault. */
   problems?: VaultProblem[];
   operations?: Partial<Operations>;
   activities?: Activity[];
   encryption?: EncryptionKind;
   env?: Record<string, string>;
   cwd?: string;
-  /** Whether somebody sits at a terminal, and what is typed. */
+  /** What the user types. Undefined if there is no terminal. */
   typed?: string;
   stderrIsTerminal?: boolean;
   signal?: AbortSignal;
@@ -222,11 +222,11 @@ export interface Outcome {
   code: number;
   out: string;
   err: string;
-  /** What was asked of the parts, e.g. `backup`, with its parameters. */
+  /** The calls to the mock services, such as `backup`, with their parameters. */
   calls: { name: string; p: unknown }[];
 }
 
-/** Runs the command line in a made-up world. */
+/** Runs the command line with mock services. */
 export async function run(argv: string[], world: World = {}): Promise<Outcome> {
   const text = { out: '', err: '' };
   const collect = (key: 'out' | 'err') => {
@@ -238,7 +238,7 @@ export async function run(argv: string[], world: World = {}): Promise<Outcome> {
   const isTerminal = world.typed !== undefined;
   const stderr = collect('err');
   if (world.typed !== undefined) {
-    // Answers come as they are asked for.
+    // Types each answer when its prompt appears.
     const lines = world.typed.split('\n');
     stderr.on('data', (chunk: string) => {
       if (/: (\p{Cc}\[\d+G)?$/u.test(chunk) && lines.length > 0) {
@@ -336,7 +336,7 @@ function fakeServices(world: World, calls: Outcome['calls']): Services {
   };
 }
 
-/** What one function of the parts was asked. */
+/** Returns the parameters of the first call of that name. */
 export function asked(outcome: Outcome, name: string): unknown {
   return outcome.calls.find((c) => c.name === name)?.p;
 }

@@ -12,7 +12,7 @@ const copies = [{ to: BUCKET }, { to: DISK }];
 
 type Copy = Operations['copyBackups'];
 
-/** Clusters that are copied to both; a copy to the bucket does what is given. */
+/** Clusters with two copy locations. `toBucket` performs the copy to the bucket. */
 function world(toBucket: Copy, names = ['prod'], changes: World = {}): World {
   const made = (name: string) => backup({ cluster: name, copies: [{ at: DISK, made: '' }] });
   return {

@@ -11,7 +11,7 @@ const tried = (opens: TriedBackup['opens']): TriedBackup => ({
   opens,
 });
 
-/** Its backups open with "right"; `none` has no backup yet. */
+/** A cluster whose backups open with "right". With `none`, it has no backup yet. */
 function world(typed: string, none = false): World {
   return {
     config: { clusters: [cluster({ encryption: { passphrase: { secret: 'pw' } } })] },

@@ -84,7 +84,7 @@ Ready to restore
       /\[cli\.confirmationNeeded\]\nNext: To continue without a prompt, add --yes/,
     );
     assert.equal(asked(outcome, 'planRestore'), undefined);
-    // With --json nobody is asked, terminal or not.
+    // With --json there is no prompt, even on a terminal.
     assert.equal((await run([...to, '--json'], world({ typed: 'prod' }))).code, 2);
   });
 

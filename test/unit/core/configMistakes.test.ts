@@ -11,7 +11,7 @@ const problems = (text: string) =>
   parse(text).problems.map(({ line, message }) => `${line} ${message}`);
 const warnings = (text: string) =>
   (parse(text).warnings ?? []).map(({ line, message }) => `${line} ${message}`);
-/** A file with one cluster, whose fields begin in line 3. */
+/** A file with one cluster, whose fields start on line 3. */
 const consul = (fields: string) =>
   `{ "clusters": { "a": {\n"system": "consul"${fields === '' ? '' : ','}\n${fields}\n} } }`;
 

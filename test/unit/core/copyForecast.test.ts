@@ -21,7 +21,7 @@ describe('the forecast of copies', () => {
       time,
     );
     assert.deepEqual(same, { to: PLACE, own: false, count: 3, bytes: 3e6, most: 3e6 });
-    // Of each month the newest, and none but that: the backups are made daily all the same.
+    // Only the newest backup of each month is kept, although backups are made daily.
     assert.deepEqual([own?.count, own?.own], [1, true]);
     assert.equal(own?.most, 12e6);
   });

@@ -10,7 +10,7 @@ import type {
 } from '../../../src/core/ports';
 import { snapshotErrors } from '../../../src/systems/shared/snapshotErrors';
 
-/** A context that remembers what it was told. */
+/** A context that records progress and log lines. */
 export function coreContext(signal = new AbortController().signal): RunContext & {
   updates: ProgressUpdate[];
   logged: string[];
@@ -28,7 +28,7 @@ export function coreContext(signal = new AbortController().signal): RunContext &
   };
 }
 
-/** A text is a whole snapshot when it ends in "end". */
+/** A mock format: a text is an intact snapshot if it ends in "end". */
 export const letters: SnapshotFormat = {
   id: 'letters',
   title: 'Letters',
@@ -86,7 +86,7 @@ export function lettersSystem(capabilities: Partial<Capabilities> = {}): SystemD
   };
 }
 
-/** It fails with this code, in such words; gives the error. */
+/** Asserts that the promise rejects with this code and message, and returns the error. */
 export async function fails(
   promise: Promise<unknown>,
   code: string,

@@ -54,17 +54,17 @@ const retentionPlan: RetentionPlan = {
   fingerprint: 'f',
 };
 
-/** A platform that keeps its backups itself. */
+/** A mock platform that stores its own backups. */
 class Platform implements HostedAdapter {
   held: HostedBackup = kept;
   lines: Partial<HostedRestoreLines> = { items: [told] };
   removal: PlanLine[] = [];
   policy: Partial<RetentionPlan> = {};
   left: string[] = [];
-  /** What was asked of it, in order. */
+  /** The calls, in order. */
   readonly calls: string[] = [];
   readonly asked: unknown[] = [];
-  /** Done in the middle of a restore. */
+  /** Runs in the middle of a restore. */
   during: () => Promise<void> | void = () => undefined;
   missing: readonly (keyof HostedBackups)[] = [];
 
@@ -164,7 +164,7 @@ describe('backups that a platform keeps', () => {
   const planDeletion = async () => hostedOf(parts, 'planRemove').planRemove(ref, context);
   const deleteAs = (made: RemovePlan) => remove(sideOf(parts, undefined), made, context);
   const isFree = async () => (await parts.vault.lock('prod', 'test')).release();
-  /** Everything that changes something, while somebody else works on the cluster. */
+  /** Asserts that a change is refused while another run has the cluster's lock. */
   const refusedWhileLocked = async (attempt: () => Promise<unknown>) => {
     const before = [...platform.calls];
     const held = await parts.vault.lock('prod', 'backup');

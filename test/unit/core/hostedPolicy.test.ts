@@ -118,7 +118,7 @@ describe('backups that a schedule has made on a platform', () => {
     const plan = await planPrune(onPlatform(parts), context);
     assert.equal(plan.stopped?.code, 'newestDamaged');
     assert.deepEqual((await prune(onPlatform(parts), context)).removed, []);
-    // The platform says no by the time it is asked.
+    // The platform refuses the deletion by the time it is requested.
     listed.pop();
     const { adapter, definition } = parts;
     const items = [{ severity: 'blocker', code: 'x', title: 'It is in use' }];
@@ -128,7 +128,7 @@ describe('backups that a schedule has made on a platform', () => {
     };
     const refusing = { ...parts, adapter: { hosted: () => hosted } as never };
     await fails(prune(onPlatform(refusing), context), 'core.notRemovable', /in use/);
-    // Nor is any judged where the system deletes none, or goes by settings of its own.
+    // The policy does not apply if the platform can't delete backups, or has its own retention.
     for (const more of [{ hosted: { title: 'There', fetch: false } }, { retention: true }]) {
       const capabilities = { ...definition.capabilities, ...more };
       const other = { ...parts, definition: { ...definition, capabilities } } as ClusterParts;

@@ -27,11 +27,11 @@ class LettersCluster implements ItemisedAdapter {
   safety: BackupScope | undefined = { only: [{ kind: 'letter', name: 'a' }] };
   results: ChangeResult[] = [{ id: 'letter/a', result: 'done' }];
   left: string[] = [];
-  /** What was asked of it, in order. */
+  /** The calls, in order. */
   readonly calls: string[] = [];
   readonly payloads: unknown[] = [];
   applied = '';
-  /** What a backup of it lacks. */
+  /** The objects missing from its backups. */
   lacks: string[] = [];
 
   status = () => Promise.reject(new Error('Not asked here.'));
@@ -135,7 +135,7 @@ describe('a restore object by object', () => {
         return Promise.resolve(Readable.from([Buffer.from('then end')]));
       },
     };
-    // Each plan looks at the head.
+    // Each plan reads the start of the backup.
     const first = await planRestore(counting, parts, { safetyBackup: true }, context);
     assert.equal(opened, 2);
     const known = { safetyBackup: true, known: first };

@@ -9,7 +9,7 @@ export class MemoryStore implements CopyStore {
   readonly files = new Map<string, Buffer>();
   /** Names of the files that were uploaded. */
   readonly uploads: string[] = [];
-  /** Called before each request; what it throws or waits for becomes the answer. */
+  /** Called before each request. It can throw or wait to simulate a failure or a delay. */
   answer: (method: Method, name: string) => unknown = () => undefined;
   check: CopyCheck | undefined;
 
@@ -42,7 +42,7 @@ export class MemoryStore implements CopyStore {
     this.files.delete(name);
   }
 
-  /** As a bucket: a copy, then a deletion. Only some locations can move files. */
+  /** Moves as a bucket does: a copy, then a deletion. Only some locations can move files. */
   readonly moving = async (from: string, to: string): Promise<void> => {
     await this.answer('move', from);
     this.files.set(to, this.files.get(from) ?? Buffer.alloc(0));

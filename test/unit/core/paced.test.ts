@@ -5,7 +5,7 @@ import type { Pacer } from '../../../src/core/operations/streams';
 import type { StoredSource } from '../../../src/core/operations/source';
 import { fails } from './fakes';
 
-/** Time that goes on only while somebody sleeps. */
+/** A clock that advances only during sleeps. */
 class FakePacer implements Pacer {
   time = 0;
   slept: number[] = [];
@@ -48,7 +48,7 @@ describe('a paced source', () => {
     for await (const piece of stream as AsyncIterable<Uint8Array>) {
       got.push(piece);
       arrived += piece.length;
-      // One piece may be on its way beyond what its time has allowed, and one waits behind it.
+      // Allows for one chunk in flight beyond the rate, and one waiting behind it.
       assert.ok(
         arrived <= (pacer.time / 1000) * rate + (2 * rate) / 4,
         `${arrived} by ${pacer.time}`,
@@ -75,7 +75,7 @@ describe('a paced source', () => {
         pacer.time += 3_600_000;
       }
     }
-    // All that came after the pause, but for what was already read and the one that was overdue, was waited for.
+    // Every chunk after the pause was delayed, except the buffered ones and the overdue one.
     assert.ok(pacer.slept.length - slept >= 40 - 10 - 4, `${pacer.slept.length - slept} waits`);
   });
 

@@ -94,7 +94,7 @@ describe('a prune', () => {
       goingOf(plan, undefined).map(({ id }) => id),
       [first],
     );
-    // By now one more would go, and the one that was shown is pinned.
+    // Now one more backup could be deleted, and the one in the plan is pinned.
     await make(1);
     await vault.update(first, (manifest) => ({ ...manifest, pin: true }));
     assert.deepEqual((await prune({ ...parts(), plan }, contextAt())).removed, []);

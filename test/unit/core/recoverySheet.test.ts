@@ -40,7 +40,7 @@ cp "$from/$name" backup.plain`,
     const named = commands(backup('gift.snap'));
     assert.match(named[1] ?? '', /^name=gift\.snap$/m);
     assert.match(named[3] ?? '', /^from=\/mnt\/usb\/prod\nname=abc123-gift\.snap$/m);
-    // Made of a part by an earlier version, whose names did not say so.
+    // A partial backup from an earlier version, whose file names did not show that.
     const part = backup('prod-20261221T090000Z-abc124.snap');
     assert.match(
       commands(backup('prod-20261220T090000Z-abc123.snap'), part)[1] ?? '',

@@ -5,7 +5,7 @@ const mask = (text: string) => maskSharePasswords(text);
 
 describe('the password of a network share', () => {
   it('is masked in what an engine says of a mount that failed', () => {
-    // Word for word as Docker 20.10 says it.
+    // The exact message of Docker 20.10.
     const said =
       "error while mounting volume '/var/lib/docker/volumes/nas/_data': failed to mount local volume: " +
       'mount //nas/share:/var/lib/docker/volumes/nas/_data, data: username=backup,password=Tr0ub4dor&3: permission denied';

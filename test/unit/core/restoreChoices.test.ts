@@ -56,7 +56,7 @@ describe('Choosing objects of a backup', () => {
           const expected = named.includes(one) ? chosen : isChosen(before, one);
           assert.equal(isChosen(after, one), expected, one.id);
         }
-        // What was chosen of other things stands.
+        // All other choices are unchanged.
         assert.deepEqual({ ...after, only: 0, except: 0 }, { ...before, only: 0, except: 0 });
       }),
     );

@@ -153,7 +153,7 @@ describe('a scheduled backup', () => {
   it('is found by whoever asked while it was made: the look comes after the lock', async () => {
     let release: () => void = () => undefined;
     const first = new Promise<void>((done) => (release = done));
-    // The second one has asked for the lock before the first has begun; it gets it when that one has done.
+    // The second run requests the lock before the first has started, and gets it when the first has finished.
     const lock: Vault['lock'] = async (...args) => {
       await first;
       return vault.lock(...args);

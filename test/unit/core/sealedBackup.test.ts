@@ -26,7 +26,7 @@ const PIECE = 64 * 1024;
 const encryptor = createEncryptor({ s2kCount: 0 });
 
 interface Gate {
-  /** Resolves once it is open. */
+  /** Resolves once the gate is open. */
   pass(): Promise<void>;
   open(): void;
 }
@@ -37,7 +37,7 @@ function gate(): Gate {
   return { pass: () => passed, open };
 }
 
-/** Ends when a figure is there and has not changed for many turns of the event loop. */
+/** Resolves when the number is not zero and has not changed for many turns of the event loop. */
 async function settled(figure: () => number): Promise<number> {
   for (let same = 0, last = 0; same < 2000; same++) {
     if (figure() !== last || last === 0) [same, last] = [0, figure()];
@@ -47,9 +47,9 @@ async function settled(figure: () => number): Promise<number> {
 }
 
 interface Wishes {
-  /** Called with each piece that is checked. */
+  /** Called with each chunk that is checked. */
   check?: (chunk: Uint8Array) => Promise<void>;
-  /** What the check says at its end. */
+  /** Called at the end of the check. */
   finish?: () => void;
   vault?: (vault: Vault) => Vault;
   source?: Partial<BackupSource>;
@@ -99,7 +99,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
     };
   }
 
-  /** Fetches what a platform of ours gives. */
+  /** Downloads the stream from a mock platform. */
   function fetch(stream: Readable, wishes: Wishes = {}, context: RunContext = testContext()) {
     const source: BackupSource = { stream, notes: [], sealed: true, ...wishes.source };
     const hosted: HostedBackups = {
@@ -138,7 +138,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
     return buffer((await encryptor.encrypt(Readable.from([content]), request)).stream);
   }
 
-  /** In pieces as they come from a network. */
+  /** Streams the message in chunks, as a network would. */
   function streamOf(message: Buffer, told: (bytes: number) => void = () => undefined): Readable {
     return Readable.from(
       (function* () {
@@ -301,7 +301,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
     const warn = (warning: Error) => void warnings.push(warning);
     process.on('warning', warn);
     try {
-      // A check that is slow, so that each piece has to wait.
+      // A slow check, so that each chunk has to wait.
       const check = () => new Promise<void>((resolve) => setTimeout(resolve, 3));
       await fetch(streamOf(await sealed(Buffer.alloc(16 << 20, 'x'))), { check });
       await new Promise((resolve) => setImmediate(resolve));
@@ -311,7 +311,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
     assert.deepEqual(warnings, []);
   });
 
-  /** Takes nothing until the gate is open. */
+  /** A vault that accepts no writes until the gate is open. */
   const slow = (closed: Gate) => (vault: Vault) => ({
     ...vault,
     location: vault.location,

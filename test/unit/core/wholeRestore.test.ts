@@ -17,11 +17,11 @@ import { coreContext, fails, letters, lettersSystem } from './fakes';
 
 const context = coreContext();
 
-/** Takes a text in place of all it holds. */
+/** A mock cluster whose whole content is one text. */
 class WholeCluster implements WholeAdapter {
   content = 'now end';
   plan: WholePlan = { items: [] };
-  /** What was asked of it, in order. */
+  /** The calls, in order. */
   readonly calls: string[] = [];
   readonly requests: WholeRequest[] = [];
   taken = '';
@@ -75,7 +75,7 @@ describe('a restore as a whole', () => {
   });
   afterEach(() => rm(folder, { recursive: true, force: true }));
 
-  /** What it gives each time it is opened; the last one again and again. */
+  /** A source that returns the next text each time it is opened, and then repeats the last. */
   const source = (...texts: string[]): StoredSource & { opened: number } => ({
     name: 'some.letters',
     size: texts[0]?.length ?? 0,
@@ -160,7 +160,7 @@ describe('a restore as a whole', () => {
       throw new Error('It does not answer.');
     };
     await assert.rejects(plan(long), /It does not answer/);
-    // What was asked for already may still come; nobody goes on.
+    // Reads that were already requested may finish, but no new ones start.
     await pause(10);
     const before = read;
     await pause(10);
@@ -227,7 +227,7 @@ describe('a restore as a whole', () => {
     await fails(run(made, {}, source('else end')), 'core.planChanged', /has changed since/);
     assert.equal(cluster.taken, '');
     cluster.plan = { items: [], removesFirst: true };
-    // Sound when it was read once more, and changed between that and the sending.
+    // The backup is intact when verified again, but changes before it is sent.
     const late = source('then end', 'else end');
     await fails(run(made, {}, late), 'core.planChanged', /the restore was stopped/);
     assert.equal(cluster.taken, '');

@@ -51,7 +51,7 @@ describe('OpenPGP messages of newer programs', function () {
         const encrypted = Buffer.from(await byOpenpgpJs(plain, config));
         assert.deepEqual(await decryptBytes(encrypted, undefined, [7, 100]), plain);
         const damaged = { code: 'openpgp.damaged' };
-        // The last chunk away, its tag and all: only the last tag tells.
+        // Cuts off the last 16 bytes, which only the final tag can reveal.
         await assert.rejects(decryptBytes(encrypted.subarray(0, -16)), damaged);
         await assert.rejects(decryptBytes(Buffer.concat([encrypted, encrypted])), damaged);
         await assert.rejects(decryptBytes(Buffer.concat([encrypted, Buffer.from('x')])), damaged);

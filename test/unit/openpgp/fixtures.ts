@@ -36,7 +36,7 @@ export async function decryptBytes(
   return readAll(await encryptor.decrypt(streamOf(encrypted, sizes), secrets));
 }
 
-/** Fails when the work has not ended in time, one way or the other. */
+/** Rejects if the work has not settled in time. */
 export async function inTime<T>(work: Promise<T>, ms = 5_000): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
@@ -49,7 +49,7 @@ export async function inTime<T>(work: Promise<T>, ms = 5_000): Promise<T> {
   }
 }
 
-/** What openpgp.js encrypts with a passphrase; its own types do not say that these are bytes. */
+/** Encrypts with openpgp.js and a passphrase. Its types do not show that the result is bytes. */
 export async function byOpenpgpJs(
   plain: Uint8Array,
   config: openpgp.PartialConfig,
@@ -64,7 +64,7 @@ export async function byOpenpgpJs(
   return encrypted as Uint8Array;
 }
 
-/** The code of an error of ours, the message of any other. */
+/** Returns the code of one of our errors, or the message of any other. */
 export function codeOf(error: unknown): string {
   const { code, message } = error as { code?: string; message: string };
   return code ?? message;

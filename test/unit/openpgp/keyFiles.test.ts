@@ -4,7 +4,7 @@ import { readPublicKeys } from '../../../src/openpgp/encryptor';
 import { decryptBytes, encryptor, readAll, streamOf } from './fixtures';
 
 const utf16 = (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le');
-/** How key files reach people's disks. */
+/** The forms in which users' key files occur. */
 const variants: Readonly<Record<string, (armored: string) => Buffer>> = {
   'as they are': (text) => Buffer.from(text),
   'with a byte-order mark': (text) => Buffer.from(`\uFEFF${text}`),

@@ -56,7 +56,7 @@ describe('OpenPGP keys', function () {
       await decryptBytes(encrypted, { ...bobs, passphrase: 'of another backup' }),
       plain,
     );
-    // Ann's key needs no passphrase of Bob's.
+    // Using Ann's key does not need Bob's passphrase.
     const both = { privateKeys: [bob.privateKey, ann.privateKey] };
     const forAnn = await encryptFor(ann.publicKey);
     assert.deepEqual(await decryptBytes(forAnn.encrypted, both), plain);
@@ -76,14 +76,14 @@ describe('OpenPGP keys', function () {
     };
     const open = (bytes: Buffer) =>
       decryptBytes(encrypted, { privateKeys: [{ path: 'ann.sec', bytes }] });
-    // What `gpg --export-secret-subkeys` leaves out is the primary key's secret part.
+    // `gpg --export-secret-subkeys` omits the primary key's secret part.
     assert.deepEqual(await open(await exported((key) => key.keyPacket)), plain);
     const without = await exported((key) => key.subkeys[0]?.keyPacket);
     await assert.rejects(open(without), {
       code: 'openpgp.badPrivateKey',
       message: /of ann\.sec is not in the file/,
     });
-    // For a key on a card gpg writes the same with another number.
+    // For a key on a smart card, gpg writes the same stub with another number.
     const at = without.indexOf('GNU\x01') + 3;
     assert.ok(at > 3);
     without.writeUInt8(2, at);

@@ -16,7 +16,7 @@ import {
   streamOf,
 } from './fixtures';
 
-/** openpgp.js hashes little for these, so that hundreds of messages take no time. */
+/** A low hash count for openpgp.js, so that hundreds of messages are fast. */
 const quick = { s2kIterationCountByte: 0, aeadProtect: false };
 
 const packet = (tag: number, body: Uint8Array) => {
@@ -70,7 +70,7 @@ describe('OpenPGP messages', function () {
   });
 
   it('come back as they went, whatever their size and pieces', async () => {
-    // What is at the edges of a part (128 KiB, of which the literal's head takes 6), and around.
+    // Sizes around the boundary of a part (128 KiB, of which the literal's header takes 6 bytes).
     for (const size of [0, 1, 2, 21, 22, 23, 131_065, 131_066, 131_067, 131_072, 300_000]) {
       const plain = randomBytes(size);
       const encrypted = await encryptBytes(plain);
@@ -209,7 +209,7 @@ describe('OpenPGP messages', function () {
       const flipped = Uint8Array.from(encrypted);
       flipped[at] = (flipped[at] ?? 0) ^ 0x04;
       const result = await outcome(flipped);
-      // A count that openpgp.js does not look at may be off; the content may not.
+      // A flipped bit may go unnoticed in a count that openpgp.js ignores, but never in the content.
       if (typeof result === 'string') assert.ok(refused.includes(result), `${at}: ${result}`);
       else assert.ok(result.equals(plain) && at < 8, `flipped ${at}`);
       const cut = await outcome(encrypted.slice(0, at));

@@ -114,7 +114,7 @@ describe('The rows of a plan object by object', () => {
         counts,
         changes.length,
       ]);
-    // What was filtered by before is void: it would hide a failure.
+    // The earlier filter is ignored, because it would hide a failure.
     assert.deepEqual(told({ statuses: ['conflict'] }), [
       ['Stack app', '1 failed', 1],
       ['Stack web', '2 unchanged', 2],

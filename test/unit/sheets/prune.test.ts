@@ -18,7 +18,7 @@ const STOP: RetentionStop = {
   next: 'Verify it.',
 };
 
-/** @param day in May; also tells how big it is: so many kB */
+/** @param day the day in May, and also the size in kB */
 function item(day: number, fields: Partial<PruneItem> = {}): PruneItem {
   const created = `2026-05-${String(day).padStart(2, '0')}T10:00:00.000Z`;
   const held = { keep: true, holds: ['1d'], why: 'held by 1d' };
@@ -81,7 +81,7 @@ describe('The words of a prune', () => {
     assert.equal(first?.why, 'held by 1d', 'one that is held anyway was not chosen');
     assert.equal(mixed.items[3]?.keep, false, 'the plan that was shown is changed');
     assert.equal(narrowed(mixed, new Set(['d1', 'd2'])).frees, mixed.frees);
-    // What is held can't be chosen.
+    // A backup that the policy keeps can't be chosen.
     assert.equal(narrowed(mixed, new Set(['d4'])).frees, 0);
   });
 

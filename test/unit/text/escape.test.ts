@@ -47,7 +47,7 @@ describe('text from outside stays text', () => {
 
   const markdown = markdownIt({ linkify: true });
   const STRUCTURE = /^(inline|(paragraph|strong|table|thead|tbody|tr|th|td)_(open|close))$/;
-  /** What stands in elements of one type; anything but paragraphs and tables around it is a failure. */
+  /** Returns the text in elements of one type. Fails on other elements, except paragraphs and tables. */
   const shownOf = (source: string, type: string): string => {
     const tokens = markdown.parse(source, {}).flatMap((one) => [one, ...(one.children ?? [])]);
     const found = tokens.filter((one) => one.type === type);
@@ -68,7 +68,8 @@ describe('text from outside stays text', () => {
         const types = markdown.parse(source, {}).map(({ type }) => type);
         assert.deepEqual(types, ['paragraph_open', 'inline', 'paragraph_close'], source);
       }
-      // VS Code looks for icons in the HTML, where references still stand, and for addresses in the source.
+      // VS Code looks for icons in the HTML, where character references are still escaped, and for addresses in the
+      // source.
       assert.doesNotMatch(source, /[$@]|:\/\//);
     });
   });
@@ -126,7 +127,9 @@ describe('text from outside stays text', () => {
   });
 });
 
-/** The words of a setting, as `extract_first_word` and `cunescape_one` of systemd read them, and specifiers after that. */
+/**
+ * Splits a setting into words, as systemd's `extract_first_word` and `cunescape_one` do, and then expands specifiers.
+ */
 function unitWords(line: string): string[] {
   // read_line() ends a line at any of these.
   assert.doesNotMatch(line, /[\n\r\0]/);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { fields, table } from '../../../src/text/terminal';
 import { alignColumns } from '../../../src/systems/consul/snapshot/inspectOutput';
 
-/** More than a call takes as arguments. */
+/** More than a function call accepts as arguments. */
 const MANY = 200_000;
 
 describe('tables of any length', () => {

@@ -26,7 +26,7 @@ describe('folder vault: a backup that was read before, asked for again', () => {
     assert.equal((await vault.get(id))?.manifest.pin, true);
     await rename(path, `${path}.away`);
     assert.equal((await vault.get(id))?.state, 'missing');
-    // A deletion that was cut off after the file went.
+    // A deletion that was interrupted after the file was removed.
     await writeFile(`${path}.deleting`, '');
     await utimes(`${path}.deleting`, new Date(0), new Date(0));
     assert.equal(await vault.get(id), undefined);

@@ -13,7 +13,7 @@ import {
 
 export const clock = { now: () => new Date() };
 
-/** A vault in a folder of its own, both gone after the test. */
+/** Creates a vault in a temporary folder. */
 export async function temporaryVault(
   options: Partial<FolderVaultOptions> = {},
 ): Promise<{ vault: FolderVault; folder: string; remove: () => Promise<void> }> {
@@ -39,7 +39,7 @@ export function someManifest(cluster = 'prod', created = new Date(), id = ulid()
   };
 }
 
-/** A whole manifest, as `adopt` takes it. */
+/** A complete manifest for importing a file. */
 export function manifestFor(content: Uint8Array, cluster = 'prod'): Omit<Manifest, 'file'> {
   return {
     ...someManifest(cluster),

@@ -50,7 +50,7 @@ describe('folder vault', () => {
     const writer = await vault.create({ ...manifest, created: new Date(), ending: '.snap' });
     for (const chunk of chunks) {
       await writer.write(chunk);
-      // The writer has taken it: the caller may use the memory again.
+      // After the write, the caller may reuse the buffer.
       const kept = Buffer.from(chunk);
       chunk.fill(0);
       chunks[chunks.indexOf(chunk)] = kept;

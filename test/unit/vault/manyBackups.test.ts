@@ -6,7 +6,7 @@ import type { Backup } from '../../../src/core/model';
 import { manifestFor, temporaryVault, writeBackup } from './fixtures';
 import { needs } from '../../support/system';
 
-/** So many that a thread of its own looks at them. */
+/** Enough backups that a worker thread lists them. */
 const MANY = 2_100;
 
 describe('folder vault: thousands of backups', () => {
@@ -26,7 +26,7 @@ describe('folder vault: thousands of backups', () => {
   });
   after(() => at.remove());
 
-  /** Backups with whatever can be wrong with one, each by its label. */
+  /** Creates one backup for each possible problem, named by its label. */
   async function oddOnes(cluster: string): Promise<void> {
     const make = async (label: string): Promise<string> => {
       const { path } = await writeBackup(at.vault, Buffer.from('content'), { cluster, label });
@@ -57,7 +57,7 @@ describe('folder vault: thousands of backups', () => {
   const tellOf = ({ manifest, state }: Backup) =>
     `${manifest.label ?? ''}: ${state}, ${manifest.verification?.code ?? 'sound'}`;
 
-  /** What a list says of the odd ones. */
+  /** Returns what the listing reports about the faulty backups. */
   async function told(cluster: string): Promise<string[]> {
     const backups = await at.vault.list(cluster);
     const problems = at.vault

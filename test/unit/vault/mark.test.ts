@@ -11,7 +11,7 @@ describe('folder vault: its mark', () => {
   beforeEach(async () => ({ folder, remove } = await temporaryVault()));
   afterEach(() => remove());
 
-  /** As a user sees it who has a state of their own. */
+  /** Opens the vault as a user with a separate state folder. */
   const as = (user: string) =>
     openFolderVault({ folder, clock, known: openKnownVaults(join(folder, '..', user)) });
   const mark = () => readFile(join(folder, '.vault.json'), 'utf8');

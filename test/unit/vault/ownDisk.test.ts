@@ -10,7 +10,7 @@ describe('the blocks of a backup', () => {
   const pretend = (value: string) => Object.defineProperty(process, 'platform', { value });
   afterEach(() => pretend(platform));
 
-  // Only Linux tells that a disk is its own; elsewhere, and for a share, threads read and write.
+  // Only Linux reports whether a disk is local. On other systems, and for shares, threads read and write.
   for (const system of ['linux', 'darwin']) {
     it(`come back as they were written, as on ${system}`, async () => {
       const { vault, folder, remove } = await temporaryVault();

@@ -33,7 +33,7 @@ describe('folder vault: files dropped in by hand', () => {
   });
 
   it('waits until the file is left alone, even when its time was set back', async () => {
-    // Long enough for a look just after a change, also on a machine that is busy.
+    // Long enough to scan right after a change, even on a busy machine.
     const patient = openFolderVault({ folder, clock, settleMs: 1500 });
     const path = join(folder, 'prod', 'a.snap');
     await writeFile(path, content);

@@ -6,7 +6,7 @@ import { temporaryVault, withCode, writeBackup } from './fixtures';
 
 const NOBODY = 65_534;
 
-/** Root may read everything: for this long, it is somebody else. */
+/** Runs the work as another user, because root can read everything. */
 async function asNobody(top: string, work: () => Promise<void>): Promise<void> {
   if (process.getuid?.() !== 0) return work();
   const names = await readdir(top, { recursive: true });

@@ -22,11 +22,11 @@ describe('folder vault: watching', function () {
     });
     calls = 0;
     watch = watched.watch(() => calls++);
-    // Only what comes after the first look is told.
+    // Only changes after the first scan are reported.
     await (watch as unknown as { looking: Promise<void> | undefined }).looking;
     return watched;
   };
-  /** Waits until it was told of something, or for ten seconds. */
+  /** Waits up to ten seconds for a change to be reported. */
   const told = async () => {
     for (let i = 0; i < 200 && calls === 0; i++) await delay(50);
     const count = calls;
@@ -86,7 +86,7 @@ describe('folder vault: watching', function () {
   it('sees changes by itself where the system tells none', async () => {
     await writeBackup(vault);
     const watched = await start({ pollMs: 100 });
-    // Only the poll is left.
+    // Disables the watchers, so that only polling is left.
     const inner = watch as unknown as { watchers: Map<string, { close(): void }> };
     for (const [key, watcher] of inner.watchers) {
       watcher.close();

@@ -21,7 +21,7 @@ function cluster(more: Partial<ResolvedCluster> = {}, dumps?: unknown[]): Resolv
   };
 }
 
-/** An editor whose person answers so. */
+/** A mock editor whose user gives this answer. */
 function editor(answer: boolean) {
   const stored = new Map<string, string>();
   const asked: string[] = [];

@@ -15,7 +15,7 @@ const NOW = new Date('2026-11-22T12:00:00.000Z');
 const DAY = 86_400_000;
 const policy: PolicyConfig = { schedules: [{ interval: '1d', count: 2 }], manualCount: 0 };
 
-/** Names tell the days: the platform's own time is another, and counts for nothing. */
+/** The day comes from the name. The platform's own timestamp differs, and is ignored. */
 const auto = (daysAgo: number) =>
   scheduledLabel('1d', new Date(NOW.getTime() - daysAgo * DAY - 60_000));
 const one = (name: string, state: HostedState = 'ready'): HostedBackup => ({
@@ -56,9 +56,9 @@ describe('What a policy says of backups on a platform', () => {
     const decisions = new HostedDecisions();
     for (const listing of [
       backups,
-      // The newest one failed: nothing goes.
+      // The newest backup failed, so nothing is deleted.
       [one(auto(0), 'failed'), ...backups.slice(1)],
-      // It is at work: nothing goes either.
+      // The newest backup is in progress, so nothing is deleted either.
       [one(auto(0), 'inProgress'), ...backups.slice(1)],
     ]) {
       const { definition } = entry('dcos');
@@ -114,7 +114,7 @@ describe('What a policy says of backups on a platform', () => {
       ['dcos', undefined],
       ['dcos', { ...policy, mode: 'export' }],
       ['upsun', policy],
-      // Its managers delete none for others.
+      // UCP's backups on the managers are not pruned.
       ['ucp', { ...policy, mode: 'api' }],
       ['ucp', policy],
     ] as const) {
@@ -134,7 +134,7 @@ describe('What a policy says of backups on a platform', () => {
     assert.equal(told({ answered: undefined }), undefined);
     assert.equal(told({ answered: NOW.getTime() - 10 * 60_000 }), false);
     assert.equal(told({ answered: NOW.getTime() - 20 * 60_000 }), undefined);
-    // Set back since: how old the answer is can't be known.
+    // The clock was set back since, so the listing's age is unknown.
     assert.equal(told({ answered: NOW.getTime() + 20 * 60_000 }), undefined);
     assert.equal(told({}, 'not listed'), undefined);
   });
@@ -148,7 +148,7 @@ describe('What a policy says of backups on a platform', () => {
     assert.equal(keeps({ schedules: [{ interval: '1d', count: 9 }] }, list), true);
     assert.equal(keeps(policy, list), false);
     assert.equal(keeps(policy, listed(oldest)), true);
-    // Before the newer ones were made, they hold back none.
+    // At a time before the newer backups were made, they displace none.
     assert.equal(keeps(policy, list, new Date(NOW.getTime() - 3.5 * DAY)), true);
   });
 });

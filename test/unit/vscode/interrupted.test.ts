@@ -5,7 +5,7 @@ import { finishInterrupted } from '../../../src/vscode/interrupted';
 import type { Services } from '../../../src/vscode/services';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
 
-/** The parts of the extension that are asked, and what they were asked and told. */
+/** Mocks of the extension's services, which record calls and messages. */
 function fakes(answers: (string[] | Error)[]) {
   const told: string[] = [];
   let calls = 0;

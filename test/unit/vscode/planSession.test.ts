@@ -17,7 +17,7 @@ interface Call {
   reject: (error: Error) => void;
 }
 
-/** A session whose plans are made when the test says so. */
+/** A session whose plans are resolved by the test. */
 function world(options: { dryRun?: boolean; plan?: RestorePlan } = {}) {
   const calls: Call[] = [];
   const posted: ShownPlan[] = [];
@@ -91,7 +91,7 @@ describe('A plan while its choices change', () => {
     const result = planned(LEAVE_OUT);
     (await call(0)).resolve(result);
     await after(1);
-    // A page that still shows the former plan.
+    // A page that still shows the previous plan.
     assert.equal(session.confirm(0), undefined);
     assert.equal(session.confirm(1)?.plan, result);
     session.setOutcome({ kind: 'asked' });
@@ -139,7 +139,7 @@ describe('A plan while its choices change', () => {
     assert.equal(session.shown.edit, 7);
     session.give('secret/key', 'eA==');
     assert.equal(session.shown.edit, 8);
-    // The page had not heard of it yet.
+    // The page had not received that edit yet.
     session.choose(LEAVE_OUT, 8);
     assert.equal(session.shown.edit, 9);
   });

@@ -20,11 +20,11 @@ describe('Where a policy prunes', () => {
     ['consul', undefined, { prunes: true, onPlatform: false }],
     ['swarm', undefined, { prunes: true, onPlatform: false }],
     ['ucp', undefined, { prunes: true, onPlatform: false }],
-    // Its managers delete none for others: what lies in the vault says nothing of them.
+    // UCP's backups on the managers are not pruned, and the vault does not reflect them.
     ['ucp', 'api', { prunes: false, onPlatform: true }],
     ['dcos', undefined, { prunes: true, onPlatform: true }],
     ['dcos', 'export', { prunes: true, onPlatform: false }],
-    // By settings of its own.
+    // Upsun has its own retention settings.
     ['upsun', undefined, { prunes: false, onPlatform: true }],
   ] as const) {
     it(`${system}${mode === undefined ? '' : `, mode ${mode}`}`, () => {

@@ -4,7 +4,7 @@ import { escapeMarkdown } from '../../../src/text/escape';
 import { statusWords, wordsOf } from '../../../src/vscode/statusWords';
 import { nextText } from '../../../src/sheets/clusterState';
 
-// In the zone of whoever runs this, as the words are.
+// In the local time zone, like the texts.
 const NOW = new Date(2026, 4, 3, 10, 0);
 const HOUR = 3_600_000;
 
@@ -60,7 +60,7 @@ describe('What the status bar says', () => {
     assert.deepEqual([severity, text], ['bad', '2 clusters need attention']);
     const names = tooltip.split('\n').flatMap((row) => /^\| \$\(\S+\) (\w+)/.exec(row)?.[1] ?? []);
     assert.deepEqual(names, ['prod', 'warned', 'good', 'free']);
-    // One with a policy that is fulfilled says more than one without.
+    // A fulfilled policy takes precedence over a cluster without one.
     assert.equal(told([none, good]).text, 'Backups: good, 1 without a policy');
   });
 

@@ -31,7 +31,7 @@ describe('The contents on the page of a backup', () => {
     assert.ok(kv);
     kv.isOpen = true;
     assert.deepEqual(shown(tree), ['1:kv/', '(reading kv/)', '1:z', '1:zz']);
-    // A key may be called as the folder is that it lies in.
+    // A key can have the same name as its folder.
     tree.add(kv, { entries: [thing('kv/'), thing('kv/a')] });
     assert.deepEqual(shown(tree).slice(1, 3), ['2:(the key with this name)', '2:a']);
     kv.error = 'Gone.';

@@ -32,7 +32,7 @@ describe('The page of a plan', () => {
     assert.deepEqual([!state.whyDisabled, state.busy], [false, true]);
     state.act({ id: 'restore' });
     assert.deepEqual(sent, [{ type: 'choose', edit: 1, choices: { except: ['service/a'] } }]);
-    // What comes now is still of before.
+    // This update is from before the edit.
     state.receive(shown());
     assert.deepEqual([state.isChosen(A), state.whyDisabled], [false, 'The plan is being updated']);
     state.receive(shown({ edit: 1, state: 'busy', choices: state.choices }));
@@ -47,7 +47,7 @@ describe('The page of a plan', () => {
     const { state } = page();
     state.choose([A], false);
     assert.equal(state.isChosen(A), false);
-    // Something else needs it: the adapter has the last word.
+    // Another object needs it, and the adapter's decision wins.
     state.receive(shown({ edit: 1 }));
     assert.equal(state.isChosen(A), true);
   });

@@ -41,7 +41,7 @@ describe('the fields of a cluster’s policy', () => {
       [(d) => (d.lines.rate = '0'), 'rate', /above 0/],
       [(d) => Object.assign(d.lines, { every: '', rate: '5' }), 'every', /how often/],
       [(d) => (d.lines.maxBackups = '2'), 'manualCount', /maximum of all backups \(2\)/],
-      // The file's 60 in all counts as well.
+      // The configuration's total limit of 60 also applies.
       [(d) => (d.lines.manualCount = '61'), 'manualCount', /\(60\)/],
     ];
     for (const [change, key, words] of cases) {
@@ -107,7 +107,7 @@ describe('what comes of a cluster’s policy', () => {
     const backups = backupsEvery(24, 2, 1_000_000);
     const figures = outlookOf({ ...shown, backups }, policy, from, stretch).storage;
     assert.ok(figures);
-    // Nine more of 1,005,000 beside the newer of the two.
+    // Nine more backups of 1,005,000 bytes, plus the newer of the two.
     assert.ok(figures.highest > 10_000_000 && figures.highest < 10_200_000);
     assert.ok(figures.now < figures.highest);
     assert.match(JSON.stringify(figures.facts), /the last 2 scheduled backups/);

@@ -6,13 +6,13 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
-/** Something that happens at a moment of real time. */
+/** An event at a point in real time. */
 export interface Happening {
   at: number;
   run: () => Promise<void> | void;
 }
 
-/** How often in a hundred days each sort of accident and deed happens. */
+/** How often each kind of accident or user action happens in a hundred days. */
 const CHANCES = {
   crash: 12,
   killed: 4,
@@ -35,7 +35,7 @@ const CHANCES = {
 export type Sort = keyof typeof CHANCES;
 export const SORTS = Object.keys(CHANCES) as Sort[];
 
-/** What happens in a year: drawn day by day beforehand; what follows from something is put in as it happens. */
+/** The events of a year. They are drawn in advance for each day; follow-up events are added as they occur. */
 export class Accidents {
   readonly counts = new Map<Sort, number>();
   private coming: Happening[] = [];
@@ -51,7 +51,7 @@ export class Accidents {
     for (let day = 0; day < days; day += 1) {
       for (const sort of SORTS) {
         if (!dice.percent(CHANCES[sort])) continue;
-        // Odd seconds: no person acts at the very moment at which a schedule runs.
+        // Uses odd seconds, so that no user action coincides with a scheduled run.
         const at = start + day * DAY + dice.number(0, 43_199) * 2000 + 1000;
         this.add(at, () => this.happens(sort));
       }
@@ -67,7 +67,7 @@ export class Accidents {
     return this.coming[0]?.at ?? Infinity;
   }
 
-  /** Runs the first of those whose time has come; false where there is none. */
+  /** Runs the first event that is due. Returns false if there is none. */
   async runDue(real: number): Promise<boolean> {
     if (this.next() > real) return false;
     await this.coming.shift()?.run();
@@ -84,7 +84,7 @@ export class Accidents {
     if (await this.did(sort)) this.counts.set(sort, (this.counts.get(sort) ?? 0) + 1);
   }
 
-  /** False where it could not happen as things stood. */
+  /** Returns false if the event was not possible in the current state. */
   private async did(sort: Sort): Promise<boolean> {
     const { world } = this;
     const { machine, dice, model } = world;
@@ -137,7 +137,7 @@ export class Accidents {
     }
   }
 
-  /** What a person does, or what befalls a file. */
+  /** Performs a user action, or damages a file. */
   private async deed(sort: Sort, backups: readonly Remembered[]): Promise<boolean> {
     const { world, person } = this;
     const { dice, machine } = world;

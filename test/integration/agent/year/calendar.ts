@@ -2,14 +2,14 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
-/** A date as it stands on a wall's calendar, and the time beside it in minutes. */
+/** A local date, and the time of day in minutes. */
 interface Wall {
   /** `2028-02-29`. */
   date: string;
   minutes: number;
 }
 
-/** A zone's calendar, read off `Intl` and walked by the minute and the day: slow, and plain enough to be believed. */
+/** A time zone's calendar, computed from `Intl` by stepping through minutes and days: slow, but easy to trust. */
 export class Calendar {
   private readonly format: Intl.DateTimeFormat;
   private readonly known = new Map<string, number>();
@@ -28,7 +28,7 @@ export class Calendar {
     return { date, minutes: hours * 60 + minutes };
   }
 
-  /** Names the interval that a moment lies in; two moments lie in the same one where the names are the same. */
+  /** Returns a name for the interval that contains the time. Equal names mean the same interval. */
   nameOf(time: number, interval: string): string {
     const hours = /^(\d+)h$/.exec(interval)?.[1];
     if (hours !== undefined) {
@@ -44,7 +44,7 @@ export class Calendar {
     throw new Error(`The slow calendar has no intervals of ${interval}.`);
   }
 
-  /** The planned moments around a time, from three days before to two days after it, without jitter; oldest first. */
+  /** Returns the scheduled times from three days before to two days after a time, without jitter, oldest first. */
   momentsAround(time: number, interval: string, at: string | undefined): number[] {
     const moments: number[] = [];
     const hours = /^(\d+)h$/.exec(interval)?.[1];
@@ -59,7 +59,9 @@ export class Calendar {
     return moments;
   }
 
-  /** When it is that time on that date; where the clock leaps over it, as much later as it leaps. */
+  /**
+   * Converts a local date and time to a timestamp. A time that the clock skips is moved later by the size of the jump.
+   */
   momentOf(date: string, at: string): number {
     const known = this.known.get(date + at);
     if (known !== undefined) return known;

@@ -4,14 +4,14 @@ import type { ClusterParts } from '../../../../src/core/operations/context';
 import type { Adapter, Encryptor, Vault } from '../../../../src/core/ports';
 import { letters, lettersSystem } from '../../../unit/core/fakes';
 
-/** What of the cluster changes over the year. */
+/** The state of the cluster that changes during the year. */
 export interface ClusterNow {
   reachable(): boolean;
   /** Bytes of the next backup. */
   size(): number;
 }
 
-/** Stored as it is: what encrypting does is none of the year's business. */
+/** Encryption is not part of this simulation. */
 const plain: Encryptor = {
   detect: () => Promise.resolve({ kind: 'none', keyIds: [] }),
   encrypt: () => Promise.reject(new Error('Nothing is encrypted here.')),

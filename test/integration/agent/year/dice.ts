@@ -1,10 +1,10 @@
-/** Chance that is the same for the same seed. */
+/** A seeded random number generator. */
 export interface Dice {
   /** 0 to below 1. */
   roll(): number;
-  /** A whole number from `least` to `most`. */
+  /** An integer between both bounds, inclusive. */
   number(least: number, most: number): number;
-  /** True in so many of a hundred cases. */
+  /** Returns true with the given probability in percent. */
   percent(chance: number): boolean;
   pick<T>(items: readonly T[]): T | undefined;
 }

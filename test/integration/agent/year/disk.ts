@@ -4,20 +4,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Dice } from './dice';
 
-/** Steps at which a vault writes bytes that a full disk has no room for. */
+/** The vault's steps that fail on a full disk. */
 const WRITES = ['create:partial', 'write', 'commit:sync', 'manifest:temp', 'delete:mark'];
 
-/** Thrown by none of the agent's own parts: what it was in the middle of never goes on. */
+/** Rejects a step that was frozen when its agent died. */
 type Frozen = (error: Error) => void;
 
-/** The steps of the agent's vault, where a disk may be full and a process may die. */
+/** Injects faults into the steps of the agent's vault: a full disk, or the death of the process. */
 export class Disk {
   isFull = false;
-  /** So many more steps whose names begin so, and the process dies. */
+  /** The process dies after this many more steps with this prefix. */
   dies: { after: number; of: string } | undefined;
   private readonly frozen: Frozen[] = [];
 
-  /** @param died told of the step before which it happened */
+  /** @param died called with the step before which the process died */
   constructor(
     private readonly dice: Dice,
     private readonly died: (step: string) => void,
@@ -33,20 +33,20 @@ export class Disk {
         this.died(step);
         await this.never();
       }
-      // A disk that is nearly full takes some bytes before it takes none.
+      // A nearly full disk accepts some bytes before it fails.
       if (this.isFull && this.isWrite(step)) throw noSpace(step);
       this.passed(step);
     };
   }
 
-  /** The hook of a person's own command: nobody kills that one. */
+  /** The hook for a user's command, which is never killed. */
   personsHook(): (step: string) => void {
     return (step) => {
       if (this.isFull && this.isWrite(step)) throw noSpace(step);
     };
   }
 
-  /** Lets go of what the dead were holding, once nobody looks at their vault any more. */
+  /** Releases the frozen steps of dead agents. Call it when their vault is no longer checked. */
   thaw(): void {
     for (const reject of this.frozen.splice(0)) reject(new Error('It died here.'));
   }
@@ -74,8 +74,7 @@ function noSpace(step: string): Error {
 }
 
 /**
- * A new folder for a life that nothing needs to outlive: in memory where there is one. On a disk that others write to, each
- * of a month's many flushes can take seconds.
+ * Creates a temporary folder, in memory if possible. On a busy disk, each of a month's many flushes can take seconds.
  */
 export function folderInMemory(name: string): Promise<string> {
   return mkdtemp(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), name));

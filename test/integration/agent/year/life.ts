@@ -16,9 +16,9 @@ import { World } from './world';
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
-/** So long (of our own time) may the agent take until it rests. */
+/** The maximum wall-clock time until the agent is idle. */
 const RESTS_BY_THEN_MS = 60_000;
-/** What a process that died may leave until the next one takes the lock, and which moment had its backup. */
+/** Files allowed next to the backups: locks of a dead process, and the record of the last scheduled backup. */
 const BESIDES = ['.schedule.json', '.lock', '.lock.json', '.verify.lock', '.verify.lock.json'];
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -30,15 +30,15 @@ export interface Year {
   seed: number;
 }
 
-/** What a year was made of, so that a test can tell that it was not an idle one. */
+/** What happened in a year, so that a test can check that it was not uneventful. */
 export interface Lived {
   counts: ReadonlyMap<Sort, number>;
-  /** Before which steps the agent died. */
+  /** The steps before which the agent died. */
   deaths: readonly string[];
   story: readonly string[];
 }
 
-/** Lives through it, and compares what there is with what there should be at the end of each day. */
+/** Simulates the period, and compares the vault with the model at the end of each day. */
 export async function live({ policy, start, days, seed }: Year): Promise<Lived> {
   const folder = await folderInMemory('agent-year-');
   const life = new Life(folder, policy, Date.parse(start), days, seed);
@@ -46,7 +46,7 @@ export async function live({ policy, start, days, seed }: Year): Promise<Lived> 
     return await life.run();
   } finally {
     await life.end();
-    // What was let go of tidies up after itself until the end.
+    // Retries, because released work may still be cleaning up.
     await rm(folder, { recursive: true, force: true, maxRetries: 20, retryDelay: 50 });
   }
 }
@@ -123,7 +123,7 @@ class Life {
     }
   }
 
-  /** Until the agent rests, or is dead and what it did stands still. */
+  /** Waits until the agent is idle, or is dead and its work is frozen. */
   private async settle(): Promise<void> {
     const { world } = this;
     const giveUp = Date.now() + RESTS_BY_THEN_MS;
@@ -152,14 +152,14 @@ class Life {
         : [DAY, 4 * DAY];
     const again = machine.real + chance.number(least / 1000, most / 1000) * 1000;
     const start = () => {
-      // Nobody starts anything on a machine that sleeps.
+      // Nothing starts on a suspended machine.
       if (machine.isAwake) this.startAgent();
       else accidents.add(machine.real + HOUR, start);
     };
     accidents.add(again, start);
   }
 
-  /** What lies on the disk, against what the model says. */
+  /** Compares the backups on disk with the model. */
   private async compare(): Promise<void> {
     const { world } = this;
     const vault = world.observer();
@@ -182,7 +182,7 @@ class Life {
     if (isLast || iso(this.start + this.day * DAY).slice(8, 10) === '01') await this.read(backups);
   }
 
-  /** Nothing is left over of what crashes cut off. */
+  /** Checks that crashes left no files behind. */
   private async compareFiles(backups: readonly Backup[]): Promise<void> {
     const { world } = this;
     const found = await readdir(join(world.folder, CLUSTER));
@@ -195,7 +195,7 @@ class Life {
     assert.deepEqual(await world.observer().strays(), []);
   }
 
-  /** Each file has the sum that its manifest tells, but for those in which a bit turned. */
+  /** Checks each file against its manifest's checksum, except files that were corrupted on purpose. */
   private async read(backups: readonly Backup[]): Promise<void> {
     for (const { manifest, path, state } of backups) {
       if (state === 'missing') continue;
@@ -238,7 +238,7 @@ function row(
   return words.join(', ');
 }
 
-/** Sorts of accidents that a year did not have. */
+/** Returns the kinds of accidents that did not occur. */
 export function missed(counts: Lived['counts']): Sort[] {
   return SORTS.filter((sort) => (counts.get(sort) ?? 0) === 0);
 }

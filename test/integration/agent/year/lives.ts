@@ -34,7 +34,7 @@ const years: PolicyConfig = {
   verify: checks,
 };
 
-/** Three policies, each through a year of its own. */
+/** Three policies, each simulated for a year. */
 export const lives: readonly (Year & { name: string })[] = [
   // With a 29 February.
   {

@@ -1,8 +1,8 @@
 import type { AgentClock } from '../../../../src/core/agent/ports';
 
-/** So long after a machine's clock was set does a sleeper notice at the latest. */
+/** The maximum time until a sleeper notices that the clock was changed. */
 const NOTICED_MS = 60_000;
-/** More turns than this in a quarter of an hour are a loop that never rests. */
+/** More turns than this in a quarter of an hour indicate a busy loop. */
 const MOST_TURNS = 1000;
 const QUARTER = 900_000;
 
@@ -10,12 +10,12 @@ interface Sleeper {
   agent: number;
   /** By the machine's clock. */
   until: number;
-  /** Real. */
+  /** In real time. */
   noticed: number;
   wake: () => void;
 }
 
-/** A machine: its time, a clock that can be set, and who sleeps on it. Times are in milliseconds. */
+/** A simulated machine: real time, an adjustable clock, and the agents that sleep on it. Times are in milliseconds. */
 export class Machine {
   isAwake = true;
   /** How far its clock is off. */
@@ -24,7 +24,7 @@ export class Machine {
   private turns = 0;
   private countedFrom = 0;
 
-  /** @param real since 1970, and never set */
+  /** @param real time since 1970, unaffected by clock changes */
   constructor(public real: number) {}
 
   now(): number {
@@ -40,12 +40,12 @@ export class Machine {
     return this.sleepers.some((sleeper) => sleeper.agent === agent);
   }
 
-  /** An agent that is no more wakes up no more. */
+  /** Removes the timers of a dead agent. */
   bury(agent: number): void {
     this.sleepers = this.sleepers.filter((sleeper) => sleeper.agent !== agent);
   }
 
-  /** When the first sleeper is to be woken, real. */
+  /** Returns the real time at which the first sleeper wakes. */
   nextWaking(): number {
     if (!this.isAwake) return Infinity;
     return Math.min(...this.sleepers.map((sleeper) => this.wakingOf(sleeper)));
@@ -62,7 +62,7 @@ export class Machine {
     for (const { wake } of due) wake();
   }
 
-  /** The clock as one agent sees it, as long as that agent lives. */
+  /** Returns the clock for one agent, which works while that agent is alive. */
   clockOf(agent: number, isAlive: () => boolean): AgentClock {
     return {
       now: () => new Date(this.now()),

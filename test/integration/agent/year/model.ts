@@ -5,37 +5,40 @@ import { whatGoes, type Remembered } from './sentences';
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
-/** The longest that the agent waits between two attempts, and some more for its last look. */
+/** The agent's longest delay between two attempts, plus a margin for its last poll. */
 const PATIENCE = HOUR + 5 * MINUTE;
 
-/** It looks about once a minute. */
+/** The agent polls about once a minute. */
 const AT_ONCE = 2 * MINUTE;
 
-/** What the model is told of the world around the agent. */
+/** The model's view of the agent's environment. */
 export interface Told {
   policy: PolicyConfig;
-  /** The part of the jitter that falls on a planned moment, ms: any, as long as it stays the same for the moment. */
+  /** Returns the jitter of a scheduled time (ms). Any value works if it is stable for that time. */
   jitterOf: (moment: number) => number;
-  /** Milliseconds since the world began, that no clock can be set. */
+  /** Real time in milliseconds, unaffected by clock changes. */
   real: () => number;
   /** By the machine's clock. */
   now: () => number;
-  /** The agent runs, its machine is awake, and nothing keeps it from its work. */
+  /** True if the agent is running, its machine is awake, and nothing blocks its work. */
   isWell: () => boolean;
 }
 
-/** Says what has to exist, and when the agent has to act, by the sentences of the policy's description alone. */
+/** Predicts which backups must exist and when the agent must act, using only the documented rules of policies. */
 export class Model {
   readonly calendar: Calendar;
   readonly backups: Remembered[] = [];
-  /** Put in place by the next clean-up: their files were there, their manifests not yet. */
+  /** Backups with a file but no manifest yet. The next cleanup completes them. */
   private halfDone: Remembered[] = [];
-  /** Since when (real) nothing has disturbed the agent. */
+  /** The real time of the last disturbance. */
   private quietSince = 0;
   private failures: { since: number; times: number } = { since: 0, times: 0 };
   /** The day (real) on which pruning was last begun. */
   private pruned = 0;
-  /** The last planned moment that got its backup, when that one was begun, and whether this process knows. */
+  /**
+   * The last scheduled time that got its backup, when that backup started, and whether this process has read the
+   * record.
+   */
   private served: { since: number; at: number; isRemembered: boolean } | undefined;
   private pruneOwed = false;
   private readonly jitters = new Map<number, number>();
@@ -46,22 +49,22 @@ export class Model {
     this.finest = schedules[0]?.interval ?? '';
   }
 
-  /** The policies here name their finest schedule first. */
+  /** The shortest interval. The test policies list it first. */
   readonly finest: string;
 
-  /** The agent, its machine or its surroundings changed: it may need a while to be back in its rhythm. */
+  /** Records a change of the agent or its environment, after which it may need time to catch up. */
   disturbed(): void {
     this.quietSince = this.told.real();
   }
 
-  /** The agent has forgotten how often it tried. */
+  /** Resets the count of attempts, as a restart of the agent does. */
   restarted(): void {
     this.failures = { since: 0, times: 0 };
     if (this.served !== undefined) this.served.isRemembered = false;
     this.disturbed();
   }
 
-  /** The last planned moment that is not after now, jitter included. */
+  /** Returns the last scheduled time up to now, including jitter. */
   lastMoment(now: number): number {
     const { at } = this.told.policy;
     const moments = this.calendar.momentsAround(now, this.finest, at).map((moment) => {
@@ -82,8 +85,8 @@ export class Model {
   }
 
   /**
-   * "No second backup for the last moment that got one, wherever that one is now." Of a new process: "another one where no
-   * good backup is left, and where the clock was ahead by more than an hour when the first was begun".
+   * No second backup is made for the last scheduled time that got one. A new process makes an exception if no good
+   * backup is left, or if the clock was more than an hour ahead when the first one started.
    */
   isServed(now: number): boolean {
     const { served } = this;
@@ -93,12 +96,12 @@ export class Model {
     return served.at - now <= HOUR && this.backups.some(isGood);
   }
 
-  /** A backup of the agent was made, to its end. */
+  /** Records that the agent completed a backup. */
   serves(since: Date, at: number): void {
     this.served = { since: since.getTime(), at, isRemembered: true };
   }
 
-  /** A new process has been told so. */
+  /** Records that a new process has read the last scheduled time. */
   hearsOfServed(): void {
     if (this.served !== undefined) this.served.isRemembered = true;
   }
@@ -140,13 +143,13 @@ export class Model {
     if (!backup.byHand && visible) this.pruneOwed = true;
   }
 
-  /** What crashes left behind is cleared away. */
+  /** Records the cleanup after a crash. */
   tidied(): void {
     this.backups.push(...this.halfDone);
     this.halfDone = [];
   }
 
-  /** What goes now, the oldest first. */
+  /** Returns the backups to delete now, oldest first. */
   prunes(): Remembered[] {
     this.pruned = this.told.real();
     return whatGoes(this.told.policy, this.calendar, this.backups, this.told.now()).goes;
@@ -172,7 +175,7 @@ export class Model {
     return found as Remembered;
   }
 
-  /** What the agent owes at a quiet moment, e.g. the end of a day. */
+  /** Checks that the agent has done all due work at a quiet time, such as the end of a day. */
   settleAccounts(): void {
     const { real, now, isWell, policy } = this.told;
     if (!isWell()) return;

@@ -5,7 +5,7 @@ import { iso } from './model';
 import type { Remembered } from './sentences';
 import type { World } from './world';
 
-/** What a person does by commands of their own, on the same machine; and what befalls files. */
+/** Simulates a user's commands on the same machine, and damage to files. */
 export class Person {
   constructor(private readonly world: World) {}
 
@@ -75,7 +75,7 @@ export class Person {
   }
 }
 
-/** What went wrong; undefined where nothing did. */
+/** Returns the error as text, or undefined on success. */
 async function outcome(promise: Promise<unknown>): Promise<string | undefined> {
   return promise.then(
     () => undefined,

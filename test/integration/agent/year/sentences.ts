@@ -9,12 +9,12 @@ export interface Remembered {
   bytes: number;
   check: 'ok' | 'damaged';
   checked: number;
-  /** A bit of its file has turned, whether or not a check has seen it. */
+  /** The file is corrupted, whether or not a verification has found it. */
   rotten: boolean;
   missing: boolean;
 }
 
-/** What a prune does to these backups, one sentence of the policy's description after the other. */
+/** Applies the documented retention rules, one after the other. */
 export function whatGoes(
   policy: PolicyConfig,
   calendar: Calendar,
@@ -22,16 +22,16 @@ export function whatGoes(
   now: number,
 ): { goes: Remembered[]; stopped: string | undefined } {
   const newestFirst = [...all].sort((a, b) => b.created - a.created);
-  // "Backups dated after now are set aside until their time has come."
+  // Backups dated in the future are ignored until their time.
   const past = newestFirst.filter(({ created }) => created <= now);
-  // "Damaged and missing ones are set aside: kept until a person deletes them, never counted."
+  // Damaged and missing backups are never counted, and are kept until a user deletes them.
   const sound = past.filter(({ check, missing }) => check === 'ok' && !missing);
 
   const held = new Set<Remembered>();
-  // "Pinned: held for ever; it still fills its interval, but does not count for manualCount and maxBackups."
+  // Pinned backups are kept. They fill their interval, but do not count for manualCount and maxBackups.
   for (const backup of sound) if (backup.pinned) held.add(backup);
 
-  // "Schedules hold only scheduled backups: the newest of each interval, the newest `count` intervals that have one."
+  // Schedules keep only scheduled backups: the newest of each of the last `count` intervals that have one.
   for (const { interval, count } of policy.schedules ?? []) {
     const seen = new Set<string>();
     for (const backup of sound.filter(({ byHand }) => !byHand)) {
@@ -42,18 +42,18 @@ export function whatGoes(
     }
   }
 
-  // "manualCount: newest N by hand, all where left out."
+  // manualCount keeps the newest manual backups, or all if it is not set.
   let manual = 0;
   for (const backup of sound.filter(({ byHand, pinned }) => byHand && !pinned)) {
     manual += 1;
     if (manual <= (policy.manualCount ?? Infinity)) held.add(backup);
   }
 
-  // "Above maxBackups the oldest go first, whoever made them."
+  // Above maxBackups, the oldest are deleted first, whether manual or scheduled.
   const counted = sound.filter((backup) => held.has(backup) && !backup.pinned);
   for (const backup of counted.slice(policy.maxBackups ?? Infinity)) held.delete(backup);
 
-  // "The newest whole backup that can be restored never goes." All of these are whole.
+  // The newest complete, restorable backup is never deleted. All backups here are complete.
   if (sound[0] !== undefined) held.add(sound[0]);
 
   const goes = sound.filter((backup) => !held.has(backup)).reverse();
@@ -61,7 +61,7 @@ export function whatGoes(
   return { goes: stopped === undefined ? goes : [], stopped };
 }
 
-/** "Nothing at all goes while the newest is damaged, missing, or much smaller than the one before." */
+/** Nothing is deleted while the newest backup is damaged, missing, or much smaller than the one before. */
 function whyNothing(policy: PolicyConfig, past: readonly Remembered[]): string | undefined {
   const [newest, ...older] = past;
   if (newest === undefined) return undefined;

@@ -19,31 +19,31 @@ import { iso, Model } from './model';
 import type { Remembered } from './sentences';
 import { leaveAsDead, type Death } from './wreck';
 
-/** Steps of a new backup after which its file lies there, and its manifest does not yet. */
+/** Steps after which a new backup's file exists, but its manifest does not. */
 const HALF_DONE = ['commit:renamed', 'manifest:rename'];
 const NORMAL_SIZE = 400;
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** What a step is part of, for the model to know what a crash there leaves. */
+/** The operation that a step belongs to, so that the model can predict what a crash leaves. */
 type Doing =
   | { kind: 'backup'; created: number }
   | { kind: 'prune'; left: Remembered[]; at?: Remembered | undefined }
   | { kind: 'check'; backup: Remembered };
 
-/** A vault on the disk, a cluster, the people and the accidents around an agent; and the model that looks on. */
+/** The agent's environment: a vault on disk, a cluster, users and accidents, and the model that checks it. */
 export class World {
   readonly machine: Machine;
   readonly disk: Disk;
   readonly model: Model;
   /** What happened, for a failure's report. */
   readonly story: string[] = [];
-  /** Where the agent did what the model did not allow. */
+  /** Set when the agent does something that the model forbids. */
   broken: Error | undefined;
   reachable = true;
   size = NORMAL_SIZE;
   /** The living agent's number; undefined while none runs. */
   agent: number | undefined;
-  /** Work that the agent has begun, that has ended, and that stands still since the agent died. */
+  /** Counts of the agent's work: started, finished, and frozen by its death. */
   work = { begun: 0, ended: 0, frozen: 0 };
   private agents = 0;
   private readonly doing = new AsyncLocalStorage<Doing>();
@@ -57,7 +57,7 @@ export class World {
     private readonly crashed: () => void,
   ) {
     this.machine = new Machine(start);
-    // The jitter must not hang on where the test's folder lies.
+    // The jitter must not depend on the path of the test's folder.
     this.cluster = { key: CLUSTER, name: CLUSTER, policy };
     this.disk = new Disk(
       dice,
@@ -83,7 +83,7 @@ export class World {
     this.story.push(`${iso(this.machine.real)}${off} ${what}`);
   }
 
-  /** A new process of the agent, with nothing of the last one but what lies on the disk. */
+  /** Starts a new agent process, which inherits only the files on disk. */
   newAgent(): { number: number; isAlive: () => boolean; work: AgentWork } {
     const number = ++this.agents;
     this.agent = number;
@@ -103,7 +103,7 @@ export class World {
     this.crashed();
   }
 
-  /** What is left of a dead agent becomes what a dead process leaves. */
+  /** Makes the dead agent's files look like those of a dead process. */
   async lieDead(death: Death): Promise<void> {
     await leaveAsDead(join(this.folder, CLUSTER), death);
   }
@@ -113,7 +113,7 @@ export class World {
     return openFolderVault({ folder: this.folder, clock, settleMs: 0, onStep });
   }
 
-  /** For looking only. */
+  /** Returns a vault for reading only. */
   observer(): FolderVault {
     return this.vaultOf(() => undefined);
   }
@@ -130,7 +130,7 @@ export class World {
   private workOf(isAlive: () => boolean): AgentWork {
     const vault = this.vaultOf(this.disk.hookOf(isAlive));
     const parts = clusterParts(vault, this.clusterNow());
-    /** Work of a dead agent never comes back to it. */
+    /** The work of a dead agent never resolves. */
     const work = async <T>(run: () => Promise<T>): Promise<T> => {
       if (!isAlive()) return new Promise<never>(() => undefined);
       const count = this.work;
@@ -160,7 +160,7 @@ export class World {
       backUp: (_, run, signal) =>
         work(async () => {
           const created = this.machine.now();
-          // A new process asks for what the one before has made: that is found out under the lock.
+          // A new process may request a backup that the previous one made. This is detected under the lock.
           const isServed = this.model.isServed(created);
           if (!isServed) allowed(() => this.model.begins(run));
           const bytes = this.size;
@@ -264,7 +264,7 @@ export class World {
     return checkBackup(source, { vault, format, encryptor, decryption }, context);
   }
 
-  /** A step of a deletion was reached: which backup it is about is known by the order, the oldest first. */
+  /** Tracks the steps of a deletion. Backups are deleted oldest first, which identifies the backup. */
   private passed(step: string): void {
     const doing = this.doing.getStore();
     if (doing?.kind !== 'prune') return;
@@ -275,7 +275,7 @@ export class World {
     }
   }
 
-  /** The agent's process dies before a step: what was done until then is on the disk. */
+  /** Kills the agent before a step. All earlier steps are on disk. */
   private dies(step: string): void {
     const doing = this.doing.getStore();
     if (doing?.kind === 'backup') {
@@ -293,7 +293,7 @@ export class World {
     this.kill(`before ${step}${doing === undefined ? '' : ` of a ${doing.kind}`}`);
   }
 
-  /** The part of the jitter on a moment is the agent's own: asked once for a moment without any backups. */
+  /** Gets the jitter of a scheduled time from the agent's own code, by asking once with no backups. */
   private jitterOf(moment: number): number {
     const { jitter } = this.policy;
     if (jitter === undefined) return 0;
@@ -314,7 +314,7 @@ export class World {
     return found;
   }
 
-  /** Something done by a person has to fail, or must not. */
+  /** Checks that a user action fails or succeeds as expected. */
   expect(fails: boolean, failure: string | undefined, what: string): void {
     if (fails === (failure !== undefined)) return;
     this.broken ??= new Error(`${what} ${failure === undefined ? 'went well' : failure}`);

@@ -4,24 +4,24 @@ import { join } from 'node:path';
 import { ownerSchema } from '../../../../src/vault/process';
 import { writingHere } from '../../../../src/vault/writer';
 
-/** `killed`: its number belongs to nobody any more. `power`: the whole machine went, and has been started anew since. */
+/** `killed`: the process ID is no longer in use. `power`: the machine lost power and has restarted. */
 export type Death = 'killed' | 'power';
 
 const AN_HOUR_AGO = 3_600_000;
 let ended: number | undefined;
 
-/** The number of a process that there was and is not any more. */
+/** Returns the ID of a process that has exited. */
 function endedProcess(): number {
   ended ??= spawnSync(process.execPath, ['--version']).pid;
   return ended;
 }
 
 /**
- * Makes what lies in a cluster's folder look as it does once the process that worked there has died: this one lives on,
- * so the names in its locks and markers become those of a dead one, and after a power cut their times lie back.
+ * Makes a cluster's folder look as if its process had died. The test process is still alive, so locks and owner files
+ * get the ID of a dead one. After a power cut, they are also backdated.
  */
 export async function leaveAsDead(folder: string, death: Death): Promise<void> {
-  // What a process only remembers goes with it.
+  // In-memory state is lost with the process.
   writingHere.clear();
   const names = await readdir(folder).catch(() => []);
   for (const name of names) {

@@ -19,7 +19,7 @@ describe('a journal of activities that grows', () => {
 
   it('keeps the newest, and beyond them as many again that a person had done', async () => {
     const prune = activityPruning(folder, 3);
-    // By the person: every fourth one.
+    // Every fourth activity is manual.
     for (let n = 10; n < 40; n++) await begun(`${n}`, n % 4 === 0 ? {} : { scheduled: true });
     await prune(await left());
     assert.deepEqual(await left(), ['39', '38', '37', '36', '32', '28']);

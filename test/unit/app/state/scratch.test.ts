@@ -12,7 +12,7 @@ describe('the scratch', () => {
 
   for (const how of ['write', 'append'] as const) {
     it(`gives back what ${how} took, from any place, also while it grows`, async () => {
-      // Of its own: on Windows, its name goes when the last write has ended.
+      // Uses a separate folder, because Windows removes the file's name only after the last write.
       const scratch = openScratch(join(folder.path, how));
       try {
         const all = Buffer.alloc(9_300_000);

@@ -67,7 +67,7 @@ describe('a checker in a thread of its own', () => {
     for (const bytes of [snap.subarray(0, 4000), Buffer.from('no snapshot at all')]) {
       const checker = threaded.checker();
       await checker.push(bytes);
-      // How far the unpacking is by then is its own affair; the bytes are there.
+      // Decompression may be at any point, so only the byte count is checked.
       assert.equal((await checker.partial()).contentBytes, bytes.length);
       checker.destroy();
     }

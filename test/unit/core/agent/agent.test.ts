@@ -86,7 +86,7 @@ describe('the agent', () => {
     await world.clock.runTo('2026-11-22T11:15:00Z');
     assert.equal(world.story.filter((line) => /backup a$/.test(line)).length, 2);
     await world.clock.runTo('2026-11-22T11:59:00Z');
-    // The moment at eleven was passed while the backup of ten was made: it is made up for at once.
+    // The 11:00 run was missed during the 10:00 backup, and is caught up at once.
     assert.deepEqual(world.made('a'), ['11-22T09:30:00', '11-22T10:00:00']);
     assert.equal(world.story.filter((line) => /backup a$/.test(line)).length, 3);
   });

@@ -29,7 +29,7 @@ describe('attempts at the backup of a planned moment', () => {
   it('make none for the last one that has its backup, also after another failed meanwhile', () => {
     const attempts = new Attempts();
     attempts.done(NOON);
-    // The clock was set back behind it, to a moment without a backup.
+    // The clock is set back to an earlier scheduled time that has no backup.
     const before = NOON - 1_800_000;
     assert.equal(attempts.mayTry(before, NOON - 60_000), true);
     attempts.failed(moment(before), NOON - 60_000, { retries: 3, random: 0 });

@@ -64,7 +64,7 @@ describe('the agent’s copies', () => {
   it('to a location that does not respond delay no other location, no backup and no other cluster', async () => {
     world.add('a', TO_BOTH);
     world.add('b', { ...HOURLY, copies: [{ to: DISK }] });
-    // It does not even end when it is cancelled.
+    // The copy never ends, even when cancelled.
     world.locations.set(BUCKET, () => new Promise(() => undefined));
     await world.start();
     await world.clock.advance(5 * HOUR + 5 * MINUTE);

@@ -37,7 +37,7 @@ export const madeAt = (created: string | number | Date, more: Partial<PolicyBack
   return backup;
 };
 
-/** An agent over clusters in memory, under a clock of its own. What happens is written down in `story`. */
+/** An agent with in-memory clusters and a mock clock. Events are recorded in `story`. */
 export class FakeWorld {
   readonly clock: FakeClock;
   readonly clusters: AgentCluster[] = [];
@@ -46,9 +46,9 @@ export class FakeWorld {
   readonly notices: AgentEvent[] = [];
   readonly hooks: AgentEvent[] = [];
   readonly work: AgentWork;
-  /** Planned moments for which a backup was made, in order. */
+  /** The scheduled times for which a backup was made, in order. */
   readonly moments: string[] = [];
-  /** How long (ms) a backup takes, a check, and a hook before a backup. */
+  /** Durations (ms) of a backup, a verification, and a hook before a backup. */
   takes = 0;
   checkTakes = 0;
   hookTakes = 0;
@@ -63,10 +63,10 @@ export class FakeWorld {
     before: [],
   };
   failsAlways: Error | undefined;
-  /** What a copy to a location has to wait for, by its address. */
+  /** What a copy waits for, by the address of its location. */
   readonly locations = new Map<string, (signal: AbortSignal) => Promise<void>>();
   readonly damaged = new Set<string>();
-  /** Notices arrive once this is over. */
+  /** Notifications are delivered once this resolves. */
   noticesTake: Promise<void> = Promise.resolve();
   agent: Agent;
   stop = new AbortController();
@@ -114,7 +114,7 @@ export class FakeWorld {
     return this.backups.get(name) ?? [];
   }
 
-  /** When backups were begun: `11-22T10:00:00`. */
+  /** Returns the start times of the backups, such as `11-22T10:00:00`. */
   made(name?: string): string[] {
     return this.of(name).map(({ id }) => id.slice(5, 19));
   }
@@ -150,7 +150,7 @@ export class FakeWorld {
           },
         },
       },
-      // Its runs are heard of every ten minutes.
+      // The mock's runs report progress every ten minutes.
       { patience: HOUR, ...this.options },
     );
   }
@@ -161,7 +161,7 @@ export class FakeWorld {
     return Promise.resolve();
   }
 
-  /** Takes its time, and shows that it goes on. */
+  /** Waits for the duration, and reports progress meanwhile. */
   private async going(
     takes: number,
     signal: AbortSignal,

@@ -5,7 +5,7 @@ import { FakeWorld, HOUR, HOURLY, failure, madeAt } from './fakeAgent';
 const MINUTE = 60_000;
 const START = '2026-11-22T09:30:00Z';
 
-/** How many signals were made of one that does not forget them. */
+/** Counts the dependent signals that a signal still references. */
 function dependants(signal: AbortSignal): number {
   const symbol = Object.getOwnPropertySymbols(signal).find(
     ({ description }) => description === 'kDependantSignals',
@@ -31,7 +31,7 @@ describe('what the agent runs', () => {
     await world.ended;
   });
 
-  /** Has the first backups of "one" do something else. */
+  /** Replaces what the first backups of cluster "one" do. */
   function instead(run: (heard: () => void, signal: AbortSignal) => Promise<void>): string[] {
     const began: string[] = [];
     const backUp = world.work.backUp.bind(world.work);
@@ -140,7 +140,7 @@ describe('what the agent runs', () => {
   it('has a signal of its own each time, and the agent’s own keeps nothing of it', async () => {
     const signals: AbortSignal[] = [];
     const kept: AbortSignal[] = [];
-    /** As the operations do under a lock. */
+    /** Derives a signal, as the operations do under a lock. */
     const note = (signal: AbortSignal) => {
       signals.push(signal);
       kept.push(AbortSignal.any([signal, new AbortController().signal]));

@@ -82,7 +82,7 @@ describe('the agent, wherever the clock walks', () => {
           for (const [at, moment] of world.moments.entries()) {
             assert.notEqual(moment, world.moments[at - 1], `two for ${moment}`);
           }
-          // Nothing fails any more: what failed is tried again within the hour, and what was due is made.
+          // Without further failures, failed backups are retried within an hour, and all due ones are made.
           world.fails.backUp.splice(0);
           await world.clock.advance(65 * MINUTE);
           const due = dueOf(policy, 'vault/one', world.of(), world.clock.now());
@@ -99,10 +99,10 @@ describe('the agent, wherever the clock walks', () => {
       ),
       { numRuns: 150 },
     );
-    // Each walk has hundreds of turns: a busy machine takes longer.
+    // Each random walk has hundreds of steps, which takes long on a busy machine.
   }).timeout(60_000);
 
-  /** While time passes as it should and nothing fails, each moment has its backup. */
+  /** Checks that each scheduled time gets a backup while the clock runs normally and nothing fails. */
   async function passes(world: FakeWorld, by: number): Promise<void> {
     await world.clock.advance(Math.min(by, 30 * MINUTE));
     const isFailing = world.fails.backUp.length > 0;
@@ -126,7 +126,7 @@ describe('the agent, wherever the clock walks', () => {
     assert.deepEqual(without, []);
   }
 
-  /** A backup that was made under a clock that was ahead, and whose time has come, is that moment's. */
+  /** A backup made while the clock was ahead counts for the scheduled time at which it is dated. */
   function isCovered(
     moment: string,
     there: ReadonlySet<number>,

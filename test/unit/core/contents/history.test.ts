@@ -4,7 +4,7 @@ import { History } from '../../../../src/core/contents/history';
 describe('The history of a thing', () => {
   it('tells each state once, and between which backups it came', () => {
     const history = new History();
-    // Day by day what it held; `-` not there, `?` not in a backup of a part.
+    // The object's value on each day. `-` means absent, `?` means not covered by a partial backup.
     '?aab-?bb-'.split('').forEach((state, day) =>
       history.add({
         id: `backup ${day}`,

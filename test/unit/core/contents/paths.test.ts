@@ -48,7 +48,7 @@ describe('the paths of a tree', () => {
           growing.add(bytes, bytes.length, { offset: offset * 2 ** 33, length: offset });
         });
         const index = growing.finish();
-        // Of the same ones the last counts.
+        // Of duplicate paths, the last one counts.
         const expected = [...new Map(all.map((path, offset) => [path, offset]))].sort(([a], [b]) =>
           comparePaths(a, b),
         );

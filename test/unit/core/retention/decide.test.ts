@@ -150,7 +150,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
       '- 2026-11-21T08:00:00Z [] a newer backup in the same day (1d)',
       '- 2026-11-20T10:00:00Z [] limit of 2 for 1d',
     ]);
-    // However many follow, the last complete one stays.
+    // The last complete backup is kept, however many incomplete ones follow.
     const nights = Array.from({ length: 9 }, (_, day) =>
       backup(`2026-11-1${day}T00:00:00Z`, day === 0 ? {} : { incomplete }),
     );
@@ -170,7 +170,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
   });
 
   it('a guard says why nothing goes and what to do, and what would go otherwise', () => {
-    // Of two, the older may be the newest verified one, which stays in any case.
+    // Uses three backups, because the older of two may be the newest verified one, which is always kept.
     const third = backup('2026-11-19T00:00:00Z');
     const old = backup('2026-11-20T00:00:00Z');
     const told = (more: Partial<PolicyBackup>, policy: VaultRetention = daily(1)) => {
@@ -271,7 +271,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     const day = (id: string) => id.slice(0, 16);
     assert.deepEqual(
       decisions.filter(({ holds }) => holds.includes('1y')).map(({ id }) => day(id)),
-      // The last hour of a year in Berlin is 22:00 of UTC.
+      // The last hour of a year in Berlin starts at 22:00 UTC.
       ['2026-11-22T12:00', ...[2025, 2024, 2023, 2022].map((year) => `${year}-12-31T22:00`)],
     );
     assert.deepEqual(

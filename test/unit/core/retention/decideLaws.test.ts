@@ -37,7 +37,7 @@ describe('Retention: laws of the decision', () => {
       seen.set(kind, (seen.get(kind) ?? 0) + 1);
     };
     fc.assert(fc.property(policies, backups, moments, run), { numRuns: 1500 });
-    // Else the property would prove little.
+    // Every outcome must occur, or the property would prove little.
     for (const kind of ['goes', 'stays', 'noPolicy', 'newestUnverified', 'newestDamaged']) {
       assert.ok((seen.get(kind) ?? 0) > 0, kind);
     }
@@ -88,7 +88,7 @@ describe('Retention: laws of the decision', () => {
         })),
         { ...given, manualCount: undefined, maxBackups: undefined },
       ];
-      // Whoever holds more reaches a limit of all sooner: the oldest make way, as it says.
+      // A policy that keeps more reaches maxBackups sooner, which deletes the oldest backups.
       const free = { ...given, maxBackups: undefined };
       greater.forEach((other, at) => {
         const before = at === 1 ? given : free;
@@ -132,7 +132,7 @@ describe('Retention: laws of the decision', () => {
       const byHand = all.map(({ safety: _s, part: _p, ...one }) => ({ ...one, scheduled: false }));
       const left = kept(given, byHand, now);
       const after = kept(given, [...byHand, ...more], now);
-      // Only the guard of what had to stay alone is lifted by a newer good one, or by one restored from later.
+      // Only backups kept as the newest verified or the last restored one may lose that protection.
       const { decisions } = decide(given, byHand, new Date(now));
       const guarded = decisions.filter(({ holds }) => /newestV|restored/.test(holds.join()));
       for (const { id } of guarded) left.delete(id);
@@ -146,7 +146,7 @@ describe('Retention: laws of the decision', () => {
       const others = all.filter((_, at) => at !== which);
       const one = all[which];
       if (one === undefined) return;
-      // As the oldest: the newest stops everything if it is damaged or missing.
+      // Adds them as the oldest, because a damaged or missing newest backup stops all pruning.
       const oldest = Math.min(...all.map(({ created }) => created), now) - 1;
       const asides = [
         { ...one, created: oldest, check: 'damaged' as const },

@@ -58,7 +58,7 @@ describe('which backups there will be', () => {
     assert.deepEqual(february?.heldBy, ['1d', '1w', '1M'], 'the last of its day, week and month');
     assert.deepEqual(heldAt(february, then), ['1w', '1M']);
     assert.deepEqual(heldAt(february, at('2027-03-20')), ['1M']);
-    // The newest is the week's and the month's so far, and gives way to the next.
+    // The newest backup is the week's and the month's only until the next one.
     assert.deepEqual(newest && heldAt(newest, then), ['1d', '1w', '1M']);
     assert.deepEqual(newest?.heldBy, ['1d']);
   });
@@ -203,7 +203,7 @@ describe('which backups there will be', () => {
       ),
       { numRuns: 150 },
     );
-    // A slow model: a busy machine takes its time.
+    // The reference model is slow, especially on a busy machine.
   }).timeout(60_000);
 
   it('whatever the policy, the newest is there, no more than the limit, and a larger count keeps no fewer', () => {

@@ -25,7 +25,7 @@ function backup(created: string, more: Partial<PolicyBackup> = {}): PolicyBackup
   return { id: created, created: Date.parse(created), check: 'ok', ...rest, ...more };
 }
 
-/** Lives through the time: a backup whenever one is due, and after each all goes that the policy lets go. */
+/** Simulates the period: makes a backup whenever one is due, and prunes after each. */
 function lived(
   policy: VaultRetention & Rhythm,
   existing: readonly PolicyBackup[],
@@ -38,7 +38,7 @@ function lived(
     all = all.filter((_, at) => decisions[at]?.keep);
     states.set(time, all.map(({ id }) => id).sort());
   };
-  // As an agent that runs on: a moment that has its backup gets no other, also where that had to make room for newer ones.
+  // Like a running agent: a scheduled time gets only one backup, even if that backup was pruned.
   let served: number | undefined;
   const arrivals = existing.map(({ created }) => created).filter((time) => time > from);
   for (let time = from; time <= until;) {
@@ -62,7 +62,7 @@ const idsAt = (all: readonly VaultForecastBackup[], time: number) =>
 
 describe('Retention: what a vault will hold', () => {
   it('is what is left where a backup is made whenever one is due, and pruned after each', () => {
-    // Sound or set aside, of one size: a forecast takes for granted that no guard stops anything.
+    // All backups have the same size, because a forecast assumes that nothing blocks pruning.
     const given = backups.map((all) =>
       all.map((one) => ({
         ...one,
@@ -96,7 +96,8 @@ describe('Retention: what a vault will hold', () => {
       const { backups: all } = forecastVault(policy, existing, new Date(from), new Date(until), {
         key: KEY,
       });
-      // One dated ahead that is damaged or missing stops all when its time comes, which no forecast tells.
+      // Leaves out future-dated damaged or missing backups. They would block pruning, which a forecast does not
+      // predict.
       const sound = existing.filter((one) => one.created <= from || isSound(one));
       const odd = existing.filter((one) => !sound.includes(one)).map(({ id }) => id);
       for (const [time, ids] of lived(policy, sound, [from, until])) {
@@ -114,7 +115,7 @@ describe('Retention: what a vault will hold', () => {
       },
       { requiredKeys: [] },
     );
-    // The year's backup is there and makes room at once: when the pinned one's time comes, the year has had its own.
+    // The year's backup is pruned at once. When the pinned one's time comes, that year has already had its backup.
     const madeRoom = [
       backup('2026-11-01T00:00:00Z', { scheduled: false, pinned: true }),
       backup('2026-01-01T00:00:00.001Z', { scheduled: false }),
@@ -125,7 +126,7 @@ describe('Retention: what a vault will hold', () => {
       fc.property(policies, given, moments, fc.integer({ min: 0, max: 40 }), rhythms, run),
       { numRuns: 300, examples: [[once, madeRoom, Date.parse('2026-10-25'), 1, {}]] },
     );
-    // Each lives through its time: a busy machine takes longer.
+    // Each case simulates its period, which takes long on a busy machine.
   }).timeout(60_000);
 
   it('one dated ahead is there and held until its time has come, then as any other', () => {

@@ -52,7 +52,7 @@ describe('Retention: what goes for one more backup made by hand', () => {
           };
           const gone = displacedByAnother(backups, limits).map(({ backup: { id } }) => id);
           const now = new Date(NOW);
-          // A schedule by which every automated one is still held.
+          // A schedule that keeps every automated backup.
           const policy = {
             ...limits,
             schedules: backups.some(({ automated }) => automated)

@@ -12,7 +12,7 @@ export const ZONES = [
   'America/Asuncion',
 ];
 
-/** Days at which calendars are not as usual: both changes of the clock, 29 February, a new year, a day left out. */
+/** Unusual days: both clock changes, 29 February, a new year, and a skipped day. */
 const ODD_DAYS = [
   '2011-12-30',
   '2024-02-29',
@@ -23,7 +23,7 @@ const ODD_DAYS = [
   '2027-01-01',
 ].map((day) => Date.parse(day));
 
-/** A moment near the others or far away, mostly at a day that is not as usual. */
+/** A time near the others or far away, mostly on an unusual day. */
 export const moments = fc.oneof(
   fc
     .tuple(fc.constantFrom(...ODD_DAYS), fc.integer({ min: -60 * 48, max: 60 * 72 }))
@@ -61,7 +61,7 @@ const oneBackup: fc.Arbitrary<Rest> = fc.record({
   alike: fc.constantFrom('a', 'a', 'b'),
 });
 
-/** What only some have. */
+/** Fields that only some backups have. */
 const more = fc.record(
   {
     safety: fc.constant(true as const),
@@ -72,7 +72,7 @@ const more = fc.record(
   { requiredKeys: [] },
 );
 
-/** Backups in no order, some of them of the same moment. */
+/** Backups in random order, some with the same time. */
 export const backups: fc.Arbitrary<PolicyBackup[]> = fc
   .array(fc.tuple(oneBackup, fc.option(more, { freq: 1, nil: {} })), { maxLength: 24 })
   .map((all) =>
@@ -83,7 +83,7 @@ export const backups: fc.Arbitrary<PolicyBackup[]> = fc
     })),
   );
 
-/** The same, all sound and of one size, so that no guard stops anything. */
+/** Intact backups of equal size, so that nothing blocks pruning. */
 export const soundBackups: fc.Arbitrary<PolicyBackup[]> = backups.map((all) =>
   all.map((one) => ({ ...one, check: 'ok' as const, missing: false, bytes: 100 })),
 );

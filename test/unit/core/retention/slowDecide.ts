@@ -1,16 +1,16 @@
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
 import type { VaultRetention } from '../../../../src/core/config/policy';
 
-/** What the plain model says. */
+/** The decision of the reference model. */
 export interface SlowDecision {
   kept: string[];
-  /** Why nothing goes though something would. */
+  /** Why pruning is blocked, if it would otherwise delete something. */
   stopped: string | undefined;
 }
 
 /**
- * The same decision from the sentences of docs/policy.md, worked out the slow way: for each backup all others are
- * looked at, and a date is read from what Intl writes. Shares no code with the fast one, its calendar neither.
+ * A slow reference implementation of the rules in docs/policy.md. It compares each backup with all others, and parses
+ * dates from Intl's output. It shares no code with the product, not even the calendar.
  */
 export function slowDecide(
   policy: VaultRetention,
@@ -54,7 +54,7 @@ export function slowDecide(
     .find((b) => b.restored !== undefined);
   const safe = [...stand, restored].filter((b) => b !== undefined && counting.includes(b));
   for (const b of safe) if (b !== undefined) staying.add(b);
-  // One after the other, the oldest first, until there are no more than that or none is left that may go.
+  // Deletes the oldest backup until the limit is met or none can be deleted.
   const limited = () => counting.filter((b) => staying.has(b) && !b.pinned);
   while (limited().length > (policy.maxBackups ?? Infinity)) {
     const may = limited().filter((b) => b !== newestOf(limited()) && !safe.includes(b));
@@ -92,7 +92,7 @@ function stopOf(
     : undefined;
 }
 
-/** Of the same scope and origin. */
+/** True if both have the same scope and origin. */
 function isLike(a: PolicyBackup, b: PolicyBackup): boolean {
   const kind = ({ part, scheduled, safety }: PolicyBackup) =>
     JSON.stringify([part, scheduled, scheduled || safety]);
@@ -105,7 +105,7 @@ function isNewer(a: PolicyBackup, b: PolicyBackup): boolean {
 
 const writers = new Map<string, Intl.DateTimeFormat>();
 
-/** The interval of the calendar as text: that of its first unit. */
+/** Returns a name for the calendar interval that contains the time. */
 function label(time: number, interval: string, zone: string): string {
   const [number, unit] = [parseInt(interval, 10), interval.slice(-1)];
   const seconds = { s: 1, m: 60, h: 3600 }[unit];

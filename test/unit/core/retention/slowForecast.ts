@@ -1,6 +1,6 @@
 import type { ExistingBackup, RetentionPolicy } from '../../../../src/core/retention/settings';
 
-/** A backup in the plain model. */
+/** A backup in the reference model. */
 export interface SlowBackup {
   id: string;
   made: number;
@@ -8,8 +8,8 @@ export interface SlowBackup {
 }
 
 /**
- * The same forecast, worked out the slow way: a clock goes from one event to the next, and at each all that was ever
- * made is looked at anew. Shares no code with the fast one, its calendar neither.
+ * A slow reference implementation of the forecast. It steps from event to event, and re-evaluates all backups at each.
+ * It shares no code with the product, not even the calendar.
  */
 export function slowForecast(
   policy: RetentionPolicy,
@@ -96,7 +96,7 @@ function step(start: number, interval: string, times: number): number {
   return Date.UTC(y, m, Math.min(day, last)) + (((start % 86_400_000) + 86_400_000) % 86_400_000);
 }
 
-/** A name of the part of the calendar that a time lies in; months and years by what is printed of a date. */
+/** Returns a name for the calendar interval that contains the time. Months and years come from the printed date. */
 function label(time: number, interval: string): string {
   const n = parseInt(interval);
   const [year = 0, month = 0] = parts(time);

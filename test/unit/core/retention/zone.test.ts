@@ -46,7 +46,7 @@ describe('the calendar of a time zone', () => {
     // Samoa had no 30 December 2011.
     assert.equal(next('2011-12-30T09:00:00Z', '1d', 'Pacific/Apia'), '2011-12-30T10:00:00Z');
     assert.equal(next('2011-12-30T10:00:00Z', '1d', 'Pacific/Apia'), '2011-12-31T10:00:00Z');
-    // In St. John's it was one past midnight as the clock went back to one past eleven.
+    // In St. John's, the clock went back from 00:01 to 23:01.
     const johns = 'America/St_Johns';
     const midnight = '2009-11-01T02:30:00Z';
     assert.equal(start('2009-11-01T02:45:00Z', '1d', johns), midnight);

@@ -24,7 +24,7 @@ function due(of: Rhythm, now: string, ...backups: PolicyBackup[]) {
   assert(found);
   return found;
 }
-/** The planned moments from a time on, one after the other. */
+/** Returns the next scheduled times after a time. */
 function moments(of: Rhythm, from: string, count: number, key = 'key'): string[] {
   const found: string[] = [];
   for (let now = new Date(from); found.length < count;) {
@@ -139,7 +139,7 @@ describe('when a backup is due: time zones', () => {
       '2026-10-25T00:30',
       '2026-10-26T01:30',
     ]);
-    // In Beirut the clock leaps from midnight to one o'clock.
+    // In Beirut the clock jumps from midnight to one o'clock.
     const beirut = rhythm('1d', { timeZone: 'Asia/Beirut' });
     assert.deepEqual(moments(beirut, '2026-03-28T12:00:00Z', 2), [
       '2026-03-28T22:00',
@@ -175,7 +175,7 @@ describe('when a backup is due: time zones', () => {
           });
           const { since, next } = dueOf(of, 'key', [], now) ?? assert.fail();
           assert(since <= now && now < next);
-          // No moment lies between them: asked at either end the same comes out.
+          // No scheduled time lies between the two, so both ends give the same result.
           assert.deepEqual(dueOf(of, 'key', [], since)?.next, next);
           assert.deepEqual(dueOf(of, 'key', [], new Date(next.getTime() - 1))?.since, since);
           assert.deepEqual(dueOf(of, 'key', [], next)?.since, next);

@@ -75,7 +75,7 @@ describe('the tree of a Consul snapshot', () => {
       ['kv/a/b/', 1],
     ]);
     assert.deepEqual(listed(contents, 'kv/a/b/'), [['kv/a/b/', 6]]);
-    // Named without its slash: the folder, or else the thing.
+    // A path without a trailing slash means the folder, or else the object.
     assert.deepEqual(listed(contents, 'kv/a'), listed(contents, 'kv/a/'));
     assert.deepEqual(listed(contents, 'kv/a0'), [['kv/a0', 4]]);
     assert.deepEqual(listed(contents, 'kv/b'), []);
@@ -154,7 +154,7 @@ describe('finding in it', () => {
     const contents = await holding(
       kv('app/Limits', '{"burst":50}'),
       kv('app/burst', ''),
-      // Its record has the text, its value has not.
+      // The text occurs in the record, but not in its value.
       kv('ModifyIndex', 'x'),
     );
     const found = async (wanted: string, by?: 'path' | 'value') => {

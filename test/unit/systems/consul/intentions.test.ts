@@ -12,8 +12,8 @@ import { consulCluster, testContext } from '../shared/context';
 type Source = Record<string, string> & { ID?: string; Meta?: never };
 
 /**
- * A stand-in for the intentions of Consul from 1.9 on, after its source: agent/intentions_endpoint.go for paths, parameters
- * and answers, agent/consul/intention_endpoint.go and agent/consul/state/intention.go for what is refused.
+ * A mock of the intentions API of Consul 1.9 and later, based on its source: agent/intentions_endpoint.go for paths,
+ * parameters and responses, agent/consul/intention_endpoint.go and agent/consul/state/intention.go for errors.
  */
 class IntentionsStandIn {
   /** Configuration entries of kind service-intentions, by `namespace/destination`. */
@@ -91,7 +91,7 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
   });
   after(() => server.close());
 
-  /** Plans and puts back all there are; somebody may write something in between. */
+  /** Plans and restores all intentions. `between` runs after the plan and before the restore. */
   const putBack = async (
     consul: IntentionsStandIn,
     records: Record<string, unknown>[],
@@ -190,7 +190,7 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
 
   it('come back with their whole entry, which takes nothing that older versions kept in it', async () => {
     let entry: Record<string, unknown> = { Kind: 'service-intentions', Name: 'db', ModifyIndex: 7 };
-    // As agent/structs/config_entry_intentions.go has it: normalize clears ids and times, validate refuses metadata.
+    // Follows agent/structs/config_entry_intentions.go: normalize clears IDs and times, validate refuses metadata.
     server.replies = [
       ({ method, path, body }) => {
         if (method === 'GET') return { body: entry };

@@ -10,7 +10,7 @@ describe('DC/OS: labels', () => {
     for (const bad of ['..a', '.ab', 'a.b', 'a-b', '-ab', 'a..', '...']) {
       assert.notEqual(labelProblem(bad, dcos), undefined, bad);
     }
-    // The words beside the description would take these.
+    // The text that accompanies the API description would allow these.
     for (const only of ['.ab', 'a.b', '-ab']) assert.equal(labelProblem(only), undefined, only);
   });
 

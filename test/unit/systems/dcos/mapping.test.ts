@@ -68,7 +68,7 @@ describe('DC/OS: a backup as the service tells it', () => {
       assert.equal(failed.error, 'marathon: no leader');
       assert.equal(failed.parts?.[0]?.error, 'no leader');
       assert.match(String(failed.restore), /failed/);
-      // Nothing is hidden behind it.
+      // The failure does not hide any facts.
       assert.ok(failed.facts.some(([name]) => name === `marathon: ${key}`));
     }
     const above = hostedBackup(wire({ status: 'STATUS_ERROR', errors: ['disk full', 'x'] }));
@@ -101,7 +101,7 @@ describe('DC/OS: a backup as the service tells it', () => {
       ['ready', 'restoring', 'failed'],
     );
     assert.equal(list.restores[2]?.error, 'marathon: gone');
-    // Without times the one told last counts as the newest.
+    // Without times, the last one in the list counts as the newest.
     const untimed = wire({ restores: [{ status: 'STATUS_ERROR' }, { status: 'STATUS_READY' }] });
     assert.equal(hostedBackup(untimed).restores?.[0]?.state, 'ready');
     const byKey = hostedBackup(wire({ restores: { r1: { status: 'STATUS_READY', by: 'me' } } }));
@@ -148,7 +148,7 @@ describe('DC/OS: what became of a restore', () => {
     assert.equal(watch.look(before), undefined);
     assert.equal(watch.begun, false);
     assert.equal(watch.look(wire(restores('STATUS_RESTORING'))), undefined);
-    // The same words as before, and another restore by now.
+    // The same response as before, but it now describes another restore.
     assert.equal(watch.look(before), 'ready');
   });
 

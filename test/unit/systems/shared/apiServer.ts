@@ -13,14 +13,14 @@ export interface SeenRequest {
 export interface Reply {
   status?: number;
   headers?: Record<string, string>;
-  /** An object goes as JSON. */
+  /** An object is sent as JSON. */
   body?: unknown;
 }
 
-/** A tiny server on this machine that answers as a test says, and remembers what it was asked. */
+/** A small local server that sends scripted responses and records requests. */
 export class ApiServer {
   readonly seen: SeenRequest[] = [];
-  /** Taken in turn; the last one answers all that follow. */
+  /** Used in order. The last one is repeated. */
   replies: (Reply | ((request: SeenRequest) => Reply))[] = [];
 
   private constructor(private readonly server: Server) {}

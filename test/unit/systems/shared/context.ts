@@ -1,7 +1,7 @@
 import type { ConnectedCluster, ProgressUpdate, RunContext } from '../../../../src/core/ports';
 import { consulConnectionSchema } from '../../../../src/systems/consul/definition';
 
-/** A context that remembers what it was told. */
+/** A context that records progress. */
 export function testContext(signal = new AbortController().signal): RunContext & {
   phases: string[];
   updates: ProgressUpdate[];
@@ -22,7 +22,7 @@ export function testContext(signal = new AbortController().signal): RunContext &
   };
 }
 
-/** A Consul cluster's entry as the core hands it over. */
+/** A Consul cluster's entry as the core passes it to the adapter. */
 export function consulCluster(
   connection: Record<string, unknown>,
   secrets: Record<string, string> = {},

@@ -7,7 +7,7 @@ import { findConsul } from '../../../../src/systems/consul/find';
 import { findEngines } from '../../../../src/systems/shared/docker/find';
 
 describe('What Add Cluster finds by itself', () => {
-  /** Nobody is asked: what would be is noted. */
+  /** A mock probe that records addresses instead of connecting. */
   const asking = (answer: boolean) => {
     const asked: string[] = [];
     const answers = (...of: Parameters<typeof addressText>) => {

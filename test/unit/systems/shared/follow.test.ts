@@ -4,7 +4,7 @@ import type { Followed } from '../../../../src/systems/shared/platformTask';
 import { coreErrors } from '../../../../src/core/errors';
 import { fails } from '../../core/fakes';
 
-/** Something is seen, or it fails. */
+/** The result of one poll. */
 type Look = string | Error;
 
 describe('following what a platform does by itself', () => {
@@ -18,7 +18,7 @@ describe('following what a platform does by itself', () => {
     told = [];
   });
 
-  /** Time goes by only while it pauses. */
+  /** Time advances only during pauses. */
   function run(looks: Look[], more: Partial<Followed<string>> = {}): Promise<string> {
     let next = 0;
     return follow<string>({
@@ -129,7 +129,7 @@ describe('following what a platform does by itself', () => {
     assert.equal(error.next, 'It goes on by itself.');
     const looking = run([coreErrors.cancelled({ message: 'Cancelled.' })], {
       cancelled,
-      // Whoever takes every failure for one that passes does not take this one for it.
+      // Cancellation ends the polling even if every failure counts as temporary.
       passes: () => true,
     });
     await fails(looking, 'core.cancelled', /Left alone/);

@@ -120,7 +120,7 @@ describe('the JSON API of a platform', () => {
       assert.deepEqual(await send(), { name: 'x' });
       assert.deepEqual(server.lines, ['POST /v1/make', 'POST /v1/make']);
       const [first = 0, second = 0] = times;
-      // A date is told to the second; without the header it would be asked again after a quarter of one.
+      // The header's date has a resolution of one second. Without it, the retry would come after 250 ms.
       assert.ok(second - first >= 900, `${second - first} ms`);
     });
   }

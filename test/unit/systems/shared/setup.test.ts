@@ -3,7 +3,7 @@ import { systems } from '../../../../src/systems/registry';
 import { ucp } from '../../../../src/systems/ucp/definition';
 import type { SetupQuestion } from '../../../../src/core/ports';
 
-/** Every question there can be, with those that follow from an answer. */
+/** Returns all questions, including follow-up questions. */
 function all(questions: readonly SetupQuestion[]): SetupQuestion[] {
   return questions.flatMap((question) =>
     question.kind === 'choice'

@@ -8,7 +8,7 @@ const forever = new AbortController().signal;
 describe('a token that is renewed', () => {
   let now: number;
   let asked: number;
-  /** What the next question gives; counted. */
+  /** Produces the next token. Calls are counted. */
   let give: () => Promise<Token>;
   const keeper = (margin = 60) =>
     new TokenKeeper(
@@ -116,7 +116,7 @@ describe('a token that is renewed', () => {
     await tokens.get(forever);
     await tokens.drop('t1');
     assert.equal(await tokens.get(forever), 't2');
-    // Another caller was refused with the first one, and says so late.
+    // Another caller reports late that the first token was refused.
     await tokens.drop('t1');
     assert.equal(await tokens.get(forever), 't2');
     assert.equal(asked, 2);

@@ -5,7 +5,7 @@ import {
   openManagerKey,
 } from '../../../../src/systems/shared/docker/recovery/managerKey';
 
-/** Of a swarm that lived for five seconds in a test: Docker 20.10.24, `swarm init --autolock`. */
+/** From a throwaway test swarm: Docker 20.10.24, `swarm init --autolock`. */
 const UNLOCK_KEY = 'SWMKEY-1-1kKQfY2+5iVQWsLPhk8fkzTZ2QfV70XrIHitaIBBymg';
 const LOCKED = `-----BEGIN ENCRYPTED PRIVATE KEY-----
 kek-version: 0
@@ -25,7 +25,7 @@ describe('The key file of an autolocked manager', () => {
     assert.equal(isLockedKey(LOCKED), true);
     assert.equal(isLockedKey(opened), false);
     assert.match(opened, /^-----BEGIN PRIVATE KEY-----\nkek-version: 0\nraft-dek: EiD/);
-    // The same as the script in docs/swarm-recovery.md makes of it, with other libraries.
+    // Matches the result of the script in docs/swarm-recovery.md, which uses other libraries.
     assert.match(opened, /raft-dek: EiDyGOmYh3mfnE3X4PDixZSGIqtrm\/lVFtPioa7KwyLLMg==\n/);
     const body = opened.split('\n').filter((line) => !/^-----|: /.test(line));
     const key = {

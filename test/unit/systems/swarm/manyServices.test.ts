@@ -6,7 +6,7 @@ import { standInEngine } from '../../../support/swarm/standInEngine';
 import { SwarmConnections } from '../../../../src/systems/swarm/connections';
 
 describe('Docker Swarm: the plan of a consistent backup', () => {
-  /** What an engine is asked for a swarm of so many services, in no order. */
+  /** Returns the requests that an engine gets for a swarm with that many services, in any order. */
   async function askedFor(services: number): Promise<string[]> {
     const engine = await standInEngine(services);
     const cluster = {

@@ -12,7 +12,7 @@ describe('An engine that is to make a new swarm of what it knows', () => {
     '',
   );
 
-  /** An engine that says so, as often as it is meant to; then it does it. */
+  /** A mock engine that fails with each error in turn, and then succeeds. */
   function engine(failures: readonly Error[]) {
     const calls: EngineRequest[] = [];
     const json = <T>(_: string, request: EngineRequest): Promise<T> => {

@@ -8,7 +8,7 @@ import {
 } from '../../../../src/systems/shared/docker/recovery/survey';
 import type { Recovery, RecoveryStep } from '../../../../src/core/recovery';
 
-/* Shaped after what Docker 20.10.24 said with three managers of which two were killed. */
+/* Modelled on the responses of Docker 20.10.24 with three managers, two of them killed. */
 
 const ADDRESSES = ['10.199.0.1', '10.199.0.2', '10.199.0.3'];
 const REMOTE = ADDRESSES.map((address, i) => ({ id: `id${i + 1}`, address: `${address}:2377` }));
@@ -119,7 +119,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     assert.equal(walk.state, 'lost');
     assert.equal(hasQuorum({ nodes: nodes.slice(0, 1) }), true);
     assert.equal(hasQuorum({ nodes: [] }), false);
-    // Two of two halves are no majority.
+    // One of two managers is not a majority.
     assert.equal(hasQuorum({ nodes: nodes.slice(0, 2) }), false);
   });
 

@@ -151,7 +151,7 @@ describe('the plan of a swarm restore', () => {
       const plan = planOf(sourceWith({ services: [service('web')] }), taken, {
         conflict: 'rename',
       });
-      // That one was made by an earlier run: it is what the backup says.
+      // That service was created by an earlier run, and matches the backup.
       assert.equal(plan['service/web']?.action, 'leave');
       const other = targetWith({
         services: [service('web', { image: 'b' }), service('web-restored', { image: 'c' })],
@@ -265,7 +265,7 @@ describe('the plan of a swarm restore', () => {
       const [item] = lostItems(plan === undefined ? [] : [plan], live);
       assert.equal(item?.severity, 'warning');
       assert.match(item.detail ?? '', /db at \/cache on node1/);
-      // A container of nobody's service is not ours to stop.
+      // A container that belongs to no service must not be stopped.
       const both = new Map([['volume/node1/data', ['service db', 'container tool']]]);
       const other = planOf(source, inUse({ volumeUsers: both }), choices, { facts });
       assert.equal(other['volume/node1/data']?.code, 'volumeInUse');
@@ -440,7 +440,7 @@ describe('the plan of a swarm restore', () => {
     const bound = planned('node.id == gone');
     assert.deepEqual([bound?.code, bound?.acceptable], ['nodeLabelGone', true]);
     assert.match(bound?.reason ?? '', /node gone/);
-    // The only node of the backup is the only one that is there, whatever its new id.
+    // If the backup and the target each have one node, they are matched regardless of ID.
     const other = targetWith({ nodes: [node('fresh')] });
     const same = planOf(constrained('node.id == id-node1'), other)['service/web'];
     assert.equal(same?.action, 'create');

@@ -21,7 +21,7 @@ const node = (name: string, reachability: string, leader = false) => ({
   ManagerStatus: { Leader: leader, Reachability: reachability, Addr: '10.0.0.1:2377' },
 });
 
-/** Engines of which the first is a manager that says what it is given. */
+/** Mock connections whose first engine is a manager with the given responses. */
 function connections(answer: (path: string) => unknown): SwarmConnections {
   const json = (path: string, _: unknown, schema: { parse(value: unknown): unknown }) => {
     try {

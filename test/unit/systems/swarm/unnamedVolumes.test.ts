@@ -31,7 +31,7 @@ const db = (slot?: number): MountedBy => ({
   ...(slot === undefined ? {} : { slot }),
 });
 
-/** As `planWith` does, but for what it asks of engines. */
+/** Like `planWith`, but without requests to engines. */
 function plan(
   source: Source,
   target: Target,
@@ -58,7 +58,7 @@ describe('unnamed volumes of a swarm', () => {
     assert.deepEqual(mounts, [
       { Type: 'volume', Source: 'store-data-db-{{.Task.Slot}}', Target: '/data/db' },
     ]);
-    // Else `docker volume prune` would delete it.
+    // Otherwise `docker volume prune` would delete the volume.
     const labels = named.definitions.find(({ kind }) => kind === 'volume')?.value['Labels'];
     assert.deepEqual(labels, {});
   });

@@ -9,7 +9,7 @@ interface Created {
   HostConfig: { LogConfig: { Type: string }; SecurityOpt?: string[] };
 }
 
-/** What an engine with these options is asked to create; no engine of ours can have SELinux. */
+/** Returns the create request for an engine with these options. A mock, because our test engines can't run SELinux. */
 async function created(...SecurityOptions: string[]): Promise<Created> {
   let asked: Created | undefined;
   const engine: Partial<DockerEngine> = {

@@ -88,7 +88,7 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
       ids.filter((id) => documented.includes(id)),
       documented,
     );
-    // What autolock asks for comes before the swarm is rebuilt.
+    // The autolock steps come before the swarm is rebuilt.
     for (const id of ['unlock', 'openKey']) {
       assert.ok(ids.indexOf(id) >= 0 && ids.indexOf(id) < ids.indexOf('forceNewCluster'), id);
     }

@@ -79,7 +79,7 @@ describe('Upsun: which backup goes for a further one', () => {
     const automated = [1, 2, 3].map((day) =>
       backup(`auto${day}`, day, {
         automated: true,
-        // One moment, told in another zone than the others: as text it would be the newest.
+        // This time has another zone offset than the others, and would be the newest if compared as text.
         created_at: `2026-11-0${day}T11:00:00+02:00`,
       }),
     );

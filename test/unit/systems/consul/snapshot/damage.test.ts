@@ -26,7 +26,7 @@ async function packed(members: readonly TestMember[]): Promise<Buffer> {
   return gzipSync(await tarOf(members));
 }
 
-/** A snapshot with this in its state.bin and checksums that agree with it. */
+/** Returns the error code for a snapshot with this state.bin and matching checksums. */
 async function refusalOfState(bytes: Buffer): Promise<string | undefined> {
   return refusal(await snapOf(bytes));
 }
@@ -85,7 +85,7 @@ describe('a damaged snapshot is refused with its own error', () => {
       const flipped = Buffer.from(tar);
       flipped[at] = (flipped[at] ?? 0) ^ 4;
       const code = await refusal(gzipSync(flipped));
-      // The name and the type are read before anything else is made of them.
+      // The name and the type are not interpreted before the header is checked.
       assert.equal(code, 'snapshot.badTar', `byte ${at}`);
     }
   });
@@ -98,7 +98,7 @@ describe('a damaged snapshot is refused with its own error', () => {
       const flipped = Buffer.from(whole);
       flipped[at] = (flipped[at] ?? 0) ^ 16;
       const { code, report } = await read(flipped);
-      // A few bits of deflate mean nothing, or lead to the same content.
+      // Some bits of a deflate stream are unused, or give the same content.
       if (report) assert.ok(gunzipSync(flipped).equals(content), `byte ${at}`);
       codes.add(code);
     }
@@ -269,7 +269,7 @@ describe('a damaged snapshot is refused with its own error', () => {
     for (const [what, bytes] of Object.entries(bad)) {
       const { code, message } = await read(await snapOf(bytes));
       assert.equal(code, 'snapshot.badRecord', what);
-      // Said at once, not when the bytes run out.
+      // Reported at once, not at the end of the input.
       if (/ of 4 /.test(what)) assert.match(message ?? '', /states \d+ bytes where only/, what);
     }
   });

@@ -52,7 +52,7 @@ describe('whatever a snapshot holds', () => {
 
   it('the report does not depend on how the bytes are cut into pieces', async () => {
     const snap = await snapOf(stateBin(mixedRecords()));
-    // Uncompressed, so that pieces of the file are pieces of the records, too.
+    // Uncompressed, so that chunk boundaries of the file also split the records.
     const stored = gzipSync(gunzipSync(snap), { level: 0 });
     const whole = await read(stored, [stored.length]);
     assert.ok(whole.report);
@@ -101,7 +101,7 @@ describe('whatever a snapshot holds', () => {
         if (report) assert.ok(report.totalSize <= bytes.length);
         else assert.match(code ?? '', /^snapshot\.(badRecord|otherProduct)$/);
       }),
-      // A header that takes the records after it for its own.
+      // Example: a header that swallows the records after it.
       { numRuns: 150, examples: [[[{ at: 11, drop: 0, put: Uint8Array.of(130) }]]] },
     );
   });

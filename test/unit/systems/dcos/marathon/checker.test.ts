@@ -51,7 +51,7 @@ async function refused(bytes: Uint8Array | string, code: string, message?: RegEx
   });
 }
 
-/** The text with something else in it, its checksum made anew by whoever changed it. */
+/** Returns the export's text with a change to its document. */
 const changed = (change: (document: Record<string, unknown>) => void): string => {
   const document = JSON.parse(TEXT) as Record<string, unknown>;
   change(document);
@@ -90,7 +90,7 @@ describe('Export of Marathon’s groups: check', () => {
       id: '/',
     };
     assert.equal(exportText(turned, ABOUT), TEXT);
-    // Lists that are no groups, apps or pods mean their order.
+    // Order matters in lists other than groups, apps and pods.
     const other = structuredClone(TREE);
     const [, api] = other.groups?.[0]?.apps ?? [];
     if (api !== undefined) api['constraints'] = [['a'], ['b']];
@@ -111,7 +111,7 @@ describe('Export of Marathon’s groups: check', () => {
   it('says of every cut that the end is missing', async () => {
     const bytes = Buffer.from(TEXT);
     const head = TEXT.indexOf('"version"');
-    // The line feed at the very end is not missed.
+    // A missing final line feed is accepted.
     for (let length = head; length < bytes.length - 2; length++) {
       await refused(bytes.subarray(0, length), 'truncated');
     }

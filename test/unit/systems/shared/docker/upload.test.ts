@@ -29,7 +29,7 @@ describe('an upload to an engine', () => {
     await rm(folder, { recursive: true });
   });
 
-  /** Blocks of which each has its number in every byte, and the pieces of memory they were in. */
+  /** Returns blocks filled with their own number, and the set of buffers that they used. */
   function numbered() {
     const memory = new Set<ArrayBufferLike>();
     const source = Readable.from(
@@ -63,7 +63,7 @@ describe('an upload to an engine', () => {
   async function mustBeNumbered(request: IncomingMessage): Promise<void> {
     let at = 0;
     for await (const chunk of request as AsyncIterable<Buffer>) {
-      // A slow engine: what waits must not be written over.
+      // Simulates a slow engine. Waiting blocks must not be overwritten.
       if (at % (8 * BLOCK) < chunk.length) await pause(5);
       for (let from = 0; from < chunk.length; from += 1024) {
         assert.equal(chunk[from], Math.floor((at + from) / BLOCK), `at ${at + from}`);

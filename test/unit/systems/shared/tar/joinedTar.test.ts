@@ -12,7 +12,7 @@ import { needs } from '../../../../support/system';
 
 const WHAT = 'The tar';
 
-/** Passes a go through; gives what came out. */
+/** Feeds the bytes of one attempt through the tar, and returns the output. */
 function go(tar: JoinedTar, bytes: Buffer, chunk: number, isCut: boolean): Buffer {
   const out: Buffer[] = [];
   for (let at = 0; at < bytes.length; at += chunk) {
@@ -23,7 +23,7 @@ function go(tar: JoinedTar, bytes: Buffer, chunk: number, isCut: boolean): Buffe
   return Buffer.concat(out);
 }
 
-/** Names and contents; of several of one name the last, as `tar -x` leaves them. */
+/** Returns names and contents. Of duplicate names the last wins, as with `tar -x`. */
 function unpacked(tar: Buffer): Map<string, string> {
   const found = new Map<string, string>();
   let name = '';

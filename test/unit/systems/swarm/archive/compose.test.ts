@@ -18,12 +18,12 @@ import { definition, definitionsOf, type EngineLists } from '../../../../support
 /* eslint-disable @typescript-eslint/no-unsafe-assignment, @typescript-eslint/no-unsafe-member-access */
 /* eslint-disable @typescript-eslint/no-unsafe-call, @typescript-eslint/no-unsafe-argument, @typescript-eslint/no-unsafe-return */
 
-/** What engine 20.10 gave of a deployed stack. */
+/** A deployed stack, recorded from engine 20.10. */
 const SHOP = join(projectFolder, 'test/unit/systems/swarm/archive/fixtures/shop.json');
 const read = (): Definition[] =>
   definitionsOf(JSON.parse(readFileSync(SHOP, 'utf8')) as EngineLists);
 
-/** The losses after a change of one definition; none when it could be written. */
+/** Returns what a Compose file would lose after changing one definition. Empty if it can be written. */
 function losses(id: string, change: (value: any) => void): string[] {
   const definitions = read();
   change(definition(definitions, id).value);
@@ -42,7 +42,7 @@ function yaml(): string {
   return written.yaml;
 }
 
-/** Every object of a spec but the maps of the user's own names. */
+/** Returns every object of a spec, except maps with user-defined keys. */
 function objects(value: unknown, path = ''): { path: string; object: Record<string, unknown> }[] {
   if (typeof value !== 'object' || value === null) return [];
   const inner = Object.entries(value).flatMap(([key, item]) =>

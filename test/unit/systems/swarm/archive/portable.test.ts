@@ -14,7 +14,7 @@ import { projectFolder } from '../../../../support/snapshots/fixtures';
 import { definition, definitionsOf } from '../../../../support/swarm/definitions';
 import type { EngineLists } from '../../../../support/swarm/definitions';
 
-/** What engine 20.10 gave of a deployed stack. */
+/** A deployed stack, recorded from engine 20.10. */
 const SHOP = join(projectFolder, 'test/unit/systems/swarm/archive/fixtures/shop.json');
 const definitions = definitionsOf(JSON.parse(readFileSync(SHOP, 'utf8')) as EngineLists);
 const names = nameMapOf(definitions);

@@ -15,7 +15,7 @@ import {
 /* eslint-disable @typescript-eslint/no-unsafe-assignment, @typescript-eslint/no-unsafe-member-access */
 /* eslint-disable @typescript-eslint/no-unsafe-call, @typescript-eslint/no-unsafe-return */
 
-/** What engine 20.10 gave of a deployed stack. */
+/** A deployed stack, recorded from engine 20.10. */
 const SHOP = join(projectFolder, 'test/unit/systems/swarm/archive/fixtures/shop.json');
 const definitions = definitionsOf(JSON.parse(readFileSync(SHOP, 'utf8')) as EngineLists);
 const names = nameMapOf(definitions);

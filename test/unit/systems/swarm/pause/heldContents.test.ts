@@ -6,7 +6,7 @@ import type { ContentSummary } from '../../../../../src/systems/swarm/archive/la
 import { HeldContents } from '../../../../../src/systems/swarm/pause/heldContents';
 
 describe('volumes that are read during a pause', () => {
-  /** What came into the archive, in its order. */
+  /** What was written to the archive, in order. */
   let story: string[];
   let bytes: Buffer[];
   let isPaused: boolean;

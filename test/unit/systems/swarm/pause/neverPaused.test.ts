@@ -40,7 +40,7 @@ describe('Containers that a backup never pauses', () => {
     const mounted = (at: string) =>
       `913 900 254:1 /docker/containers/${OWN}/hostname ${at} rw,relatime - ext4 /dev/vda1 rw`;
     assert.deepEqual(await ids({ [mounts]: mounted('/etc/hostname') }), [OWN]);
-    // As the host sees the container of somebody else.
+    // The host's view of another container.
     assert.deepEqual(await ids({ [mounts]: mounted('/var/lib/docker/x') }), []);
     assert.deepEqual(await ids({ [groups]: `0::/system.slice/docker-${OWN}.scope` }), [OWN]);
     assert.deepEqual(await ids({}, OWN.slice(0, 12)), [OWN.slice(0, 12)]);

@@ -337,7 +337,7 @@ describe('what tells a UCP or MKE backup', () => {
     const archive = await ucpArchive();
     const ucp = { id: 'ucp', title: 'UCP or MKE backup' };
     assert.deepEqual(detect(archive), ucp);
-    // The product's tar may have `./` before the first volume, or not; with extended headers, or not.
+    // UCP's tar may or may not have `./` before the first volume, and extended headers.
     const bare = ucpMembers().filter(isFile);
     assert.deepEqual(detect(await tarWith(bare)), ucp);
     assert.deepEqual(
